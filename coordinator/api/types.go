@@ -129,17 +129,10 @@ type Worker struct {
 // Detail is a run with its job and its ledger.
 type Detail struct {
 	Run
-	Spec  *job.Spec `json:"spec"`
-	Spans []Span    `json:"spans"` // the ledger; joined when there are many
+	Spec  *job.Spec      `json:"spec"`
+	Spans []cluster.Span `json:"spans"` // the ledger; joined when there are many
 
 	Timeline *phases.Timeline `json:"timeline,omitempty"` // where its time has gone so far
-}
-
-// Span says that a generation has committed the steps From+1 to To.
-type Span struct {
-	Generation uint64 `json:"generation"`
-	From       int    `json:"from"`
-	To         int    `json:"to"`
 }
 
 // Event is something worth telling an operator.

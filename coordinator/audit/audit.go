@@ -15,6 +15,7 @@ import (
 	"fmt"
 	"slices"
 
+	"pupil/coordinator/cluster"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/dataset"
 	"pupil/internal/job"
@@ -25,16 +26,9 @@ import (
 // Ledger is what the coordinators know of a run's steps.
 type Ledger struct {
 	Run       string
-	Committed int    // steps
-	Shortened int    // the run's length, if the job's cooldown has changed it
-	Spans     []Span // who has committed which; none: it was not kept
-}
-
-// Span says that a generation has committed the steps From+1 to To.
-type Span struct {
-	Generation uint64 `json:"generation"`
-	From       int    `json:"from"`
-	To         int    `json:"to"`
+	Committed int            // steps
+	Shortened int            // the run's length, if the job's cooldown has changed it
+	Spans     []cluster.Span // who has committed which; none: it was not kept
 }
 
 // Use is a sample in an epoch.
@@ -51,28 +45,28 @@ type LeftOut struct {
 
 // Report is the result of an audit.
 type Report struct {
-	Run           string    `json:"run"`
-	Job           string    `json:"job"`
-	Dataset       string    `json:"dataset"` // URL
-	Samples       int       `json:"samples"` // of the dataset
-	Batch         int       `json:"batch"`
-	Lanes         int       `json:"lanes"`
-	StepsPerEpoch int       `json:"steps_per_epoch"`
-	Committed     int       `json:"committed_steps"`
-	Total         int       `json:"total_steps"`
-	Epochs        int       `json:"epochs"`       // whole ones of the dataset that were audited
-	RefitEpochs   int       `json:"refit_epochs"` // whole ones of the refit, which are shorter
-	HeldOut       int       `json:"held_out"`     // samples that each of those uses, besides some of the dataset's
-	Uses          int       `json:"uses"`         // of samples, in all committed steps
-	ExactlyOnce   bool      `json:"exactly_once"` // all is well
-	Gapless       bool      `json:"gapless"`      // each committed step follows on the one before
-	Gaps          []string  `json:"gaps"`
-	Missing       []Use     `json:"missing"`  // not used in a whole epoch, and not left out
-	Repeated      []Use     `json:"repeated"` // used more than once in an epoch
-	LeftOut       []LeftOut `json:"left_out"`
-	Truncated     bool      `json:"truncated"` // missing or repeated have more than maxListed
-	Spans         []Span    `json:"spans"`
-	Fed           *Fed      `json:"fed"` // nil: no record was compared
+	Run           string         `json:"run"`
+	Job           string         `json:"job"`
+	Dataset       string         `json:"dataset"` // URL
+	Samples       int            `json:"samples"` // of the dataset
+	Batch         int            `json:"batch"`
+	Lanes         int            `json:"lanes"`
+	StepsPerEpoch int            `json:"steps_per_epoch"`
+	Committed     int            `json:"committed_steps"`
+	Total         int            `json:"total_steps"`
+	Epochs        int            `json:"epochs"`       // whole ones of the dataset that were audited
+	RefitEpochs   int            `json:"refit_epochs"` // whole ones of the refit, which are shorter
+	HeldOut       int            `json:"held_out"`     // samples that each of those uses, besides some of the dataset's
+	Uses          int            `json:"uses"`         // of samples, in all committed steps
+	ExactlyOnce   bool           `json:"exactly_once"` // all is well
+	Gapless       bool           `json:"gapless"`      // each committed step follows on the one before
+	Gaps          []string       `json:"gaps"`
+	Missing       []Use          `json:"missing"`  // not used in a whole epoch, and not left out
+	Repeated      []Use          `json:"repeated"` // used more than once in an epoch
+	LeftOut       []LeftOut      `json:"left_out"`
+	Truncated     bool           `json:"truncated"` // missing or repeated have more than maxListed
+	Spans         []cluster.Span `json:"spans"`
+	Fed           *Fed           `json:"fed"` // nil: no record was compared
 
 	jump jump
 }
@@ -118,7 +112,7 @@ func Run(ctx context.Context, spec *job.Spec, l Ledger) (*Report, error) {
 		r.jump = jump{plan.Start(l.Shortened), plan.From}
 	}
 	if r.Spans == nil {
-		r.Spans = []Span{}
+		r.Spans = []cluster.Span{}
 	}
 	r.follow(l)
 	if err := r.count(ctx, o); err != nil {

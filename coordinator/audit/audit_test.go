@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/audit"
+	"pupil/coordinator/cluster"
 	"pupil/internal/data/dataset"
 	"pupil/internal/job"
 	"pupil/internal/tools/testbucket"
@@ -64,7 +65,7 @@ loss: [{name: cross_entropy}]
 
 func TestRun(t *testing.T) {
 	spec, o := packed(t, "")
-	spans := []audit.Span{{Generation: 1, From: 0, To: 7}, {Generation: 3, From: 7, To: 31}}
+	spans := []cluster.Span{{Generation: 1, From: 0, To: 7}, {Generation: 3, From: 7, To: 31}}
 	r, err := audit.Run(t.Context(), spec, audit.Ledger{Run: "a", Committed: 31, Spans: spans})
 	if err != nil {
 		t.Fatal(err)
@@ -95,11 +96,11 @@ func TestGaps(t *testing.T) {
 	spec, _ := packed(t, "")
 	for want, l := range map[string]audit.Ledger{
 		"50 steps are committed, the job has 36": {Committed: 50},
-		"steps 6 to 9 after step 4":              {Committed: 9, Spans: []audit.Span{{1, 0, 4}, {2, 5, 9}}},
-		"steps 4 to 9 after step 4":              {Committed: 9, Spans: []audit.Span{{1, 0, 4}, {2, 3, 9}}},
-		"steps 5 to 9 were never committed":      {Committed: 9, Spans: []audit.Span{{1, 0, 4}}},
-		"generation 1 comes after generation 2":  {Committed: 9, Spans: []audit.Span{{2, 0, 4}, {1, 4, 9}}},
-		"steps 2 to 4 after step 0":              {Committed: 4, Spans: []audit.Span{{1, 1, 4}}},
+		"steps 6 to 9 after step 4":              {Committed: 9, Spans: []cluster.Span{{Generation: 1, From: 0, To: 4}, {Generation: 2, From: 5, To: 9}}},
+		"steps 4 to 9 after step 4":              {Committed: 9, Spans: []cluster.Span{{Generation: 1, From: 0, To: 4}, {Generation: 2, From: 3, To: 9}}},
+		"steps 5 to 9 were never committed":      {Committed: 9, Spans: []cluster.Span{{Generation: 1, From: 0, To: 4}}},
+		"generation 1 comes after generation 2":  {Committed: 9, Spans: []cluster.Span{{Generation: 2, From: 0, To: 4}, {Generation: 1, From: 4, To: 9}}},
+		"steps 2 to 4 after step 0":              {Committed: 4, Spans: []cluster.Span{{Generation: 1, From: 1, To: 4}}},
 	} {
 		r, err := audit.Run(t.Context(), spec, l)
 		if err != nil {

@@ -9,7 +9,6 @@ import (
 
 	"pupil/internal/base/plural"
 	"pupil/internal/job"
-	"pupil/internal/job/wire"
 )
 
 // maxReasons is the number of runs for which a worker is told why they do not take it.
@@ -85,7 +84,7 @@ func (r *Run) unsuited(w *Worker) string {
 	case r.pinned() && w.Numerics != r.Numerics:
 		return fmt.Sprintf("%s computes with numerics %d, and it with %d (build %s)", r.Run, r.Numerics, w.Numerics, w.Build)
 	case r.capacity(w) == 0:
-		return fmt.Sprintf("%s needs %s of memory for one lane, and it has %s", r.Run, wire.Bytes(r.Need.Shared+r.Need.Lane), wire.Bytes(w.Memory))
+		return fmt.Sprintf("%s needs %s of memory for one lane, and it has %s", r.Run, plural.Bytes(r.Need.Shared+r.Need.Lane), plural.Bytes(w.Memory))
 	}
 	return ""
 }

@@ -62,7 +62,7 @@ func (s *State) tooLarge(r *Run) string {
 		return ""
 	}
 	return fmt.Sprintf("the workers have memory for %d of the job's %s: it needs %s, and the largest worker, %s, has %s",
-		room, plural.Count(r.Spec.Lanes, "lane"), r.Need, largest.ID, wire.Bytes(largest.Memory))
+		room, plural.Count(r.Spec.Lanes, "lane"), r.Need, largest.ID, plural.Bytes(largest.Memory))
 }
 
 // hasStepped says whether the run has made a step since it was submitted or resumed.
@@ -107,7 +107,7 @@ func (r *Run) countDeath(w *Worker, how string, at time.Time) {
 	}
 	cause := fmt.Sprintf("worker %s was lost %s: %s. The likely cause is too little memory", w.ID, doing, how)
 	if w.Memory > 0 {
-		cause += ", of which it has " + wire.Bytes(w.Memory)
+		cause += ", of which it has " + plural.Bytes(w.Memory)
 	}
 	if r.Need != (wire.Need{}) && w.Task.Run == "" {
 		cause += fmt.Sprintf("; the job needs at least %s", r.Need)

@@ -51,7 +51,7 @@ func auditCommand() *cobra.Command {
 				return err
 			}
 			if jobFile != "" {
-				now, err := job.LoadWith(jobFile, nil)
+				now, err := job.Load(jobFile, nil)
 				if err != nil {
 					return config.Usagef("--job: %w", err)
 				}

@@ -14,7 +14,7 @@ import (
 // TestAuditOfMovedImages: a run whose images are not where its record says is audited with a job file that says where they are.
 func TestAuditOfMovedImages(t *testing.T) {
 	const file = "../../deploy/examples/fashion.yaml"
-	spec, err := job.LoadWith(file, nil)
+	spec, err := job.Load(file, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

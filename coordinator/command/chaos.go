@@ -217,7 +217,7 @@ func runChaos(cmd *cobra.Command, file string, c chaos.Config, f chaosFlags) err
 // job reads the job, and the quiet run that it is compared with where there is one: --fit-steps then takes the steps of that.
 func (f chaosFlags) job(ctx context.Context, file string, c *chaos.Config, notice func(string)) (err error) {
 	load := func(overrides ...string) (*job.Spec, error) {
-		spec, err := job.LoadWith(file, slices.Concat(f.set, overrides))
+		spec, err := job.Load(file, slices.Concat(f.set, overrides))
 		if err != nil {
 			return nil, err
 		}

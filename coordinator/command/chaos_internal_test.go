@@ -19,7 +19,7 @@ const example = "../../deploy/examples/fashion.yaml"
 // reported writes a report whose quiet run was one of the example with a number of steps.
 func reported(t *testing.T, steps string) string {
 	t.Helper()
-	spec, err := job.LoadWith(example, []string{"steps=" + steps})
+	spec, err := job.Load(example, []string{"steps=" + steps})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -78,7 +78,7 @@ func importCommand() *cobra.Command {
 	return cmd
 }
 
-func importData(cmd *cobra.Command, source, dest string, f importFlags) error {
+func importData(cmd *cobra.Command, place, dest string, f importFlags) error {
 	if err := inference.CheckRewritable("--refused", f.refused, func(start []byte) bool { return strings.HasPrefix(string(start), `{"origin":`) }); err != nil {
 		return err
 	}
@@ -97,7 +97,7 @@ func importData(cmd *cobra.Command, source, dest string, f importFlags) error {
 		return config.Usage(err)
 	}
 	meter := config.Meter(cmd.ErrOrStderr(), "decoding", "clips")
-	parts, err := tasks.Read(cmd.Context(), source, dataset.SourceOptions{
+	parts, err := tasks.Read(cmd.Context(), place, source.Options{
 		Labels: f.labels.From, Columns: columns, Classes: f.classes, Task: f.labels.Task, Assume: f.labels.Assume, Progress: meter.Set,
 	})
 	meter.Close()
@@ -116,7 +116,7 @@ func importData(cmd *cobra.Command, source, dest string, f importFlags) error {
 // importParts packs each split into a dataset of its own.
 func importParts(cmd *cobra.Command, parts dataset.Parts, dest string, f importFlags) (err error) {
 	var all []*imported
-	var refused []dataset.Refusal
+	var refused []source.Refusal
 	for _, s := range parts {
 		place := dest
 		if s.Split != "" {
@@ -149,9 +149,9 @@ func importParts(cmd *cobra.Command, parts dataset.Parts, dest string, f importF
 // imported is a dataset that was packed, as --json describes it.
 type imported struct {
 	dataset.Manifest
-	Refused []dataset.Refusal `json:"refused"`
-	Others  map[string]int    `json:"others,omitempty"` // files that are no images, by ending
-	Place   string            `json:"place,omitempty"`  // of a split
+	Refused []source.Refusal `json:"refused"`
+	Others  map[string]int   `json:"others,omitempty"` // files that are no images, by ending
+	Place   string           `json:"place,omitempty"`  // of a split
 
 	dest string
 }
@@ -191,13 +191,13 @@ func importSource(cmd *cobra.Command, src *dataset.Source, dest string, f import
 	for _, r := range done.Refused {
 		fmt.Fprintf(cmd.ErrOrStderr(), "left out: %s\n", plain.Short(r.Origin+": "+r.Reason))
 	}
-	if errors.Is(err, dataset.ErrImage) {
+	if errors.Is(err, source.ErrImage) {
 		err = fmt.Errorf("%w\nfix or remove it and try again, or skip such images with --keep-going", err)
 	}
 	return done, err
 }
 
-func writeRefused(file string, refused []dataset.Refusal) error {
+func writeRefused(file string, refused []source.Refusal) error {
 	if file == "" {
 		return nil
 	}

@@ -18,7 +18,7 @@ func downloadCommand() *cobra.Command {
 		Args:    config.Args(2, "the name of a run and a folder for its results"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return f.use(func(c *api.Client) error {
-				s, err := remoteOf(cmd, c).Download(cmd.Context(), args[0], args[1])
+				s, err := remoteOf(cmd, c).Download(cmd.Context(), args[0], args[1], nil)
 				switch {
 				case err != nil:
 					return err

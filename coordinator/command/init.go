@@ -21,6 +21,7 @@ import (
 	"pupil/coordinator/run/project"
 	"pupil/coordinator/run/remote"
 	"pupil/internal/base/interrupt"
+	"pupil/internal/base/usage"
 	"pupil/internal/base/version"
 	"pupil/internal/cli/config"
 	"pupil/internal/data/classname"
@@ -293,12 +294,12 @@ func makeJob(cmd *cobra.Command, c plan.Config) (made *plan.Result, err error) {
 	if c.Notice == nil {
 		c.Notice = func(text string) { fmt.Fprintln(messages, text) }
 	}
-	c.Progress = func(what, unit string) plan.Progress { return config.Meter(messages, what, unit) }
+	c.Progress = func(what, unit string) task.Progress { return config.Meter(messages, what, unit) }
 	made, err = plan.Make(ctx, c)
 	switch {
 	case ctx.Err() != nil:
 		return nil, errors.New("interrupted; nothing was written")
-	case errors.Is(err, plan.ErrUsage):
+	case errors.Is(err, usage.Err):
 		return nil, config.Usage(err)
 	}
 	return made, err

@@ -13,9 +13,9 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/plan"
 	"pupil/coordinator/plan/recipe"
-	"pupil/coordinator/run/local"
 	"pupil/coordinator/run/remote"
 	"pupil/internal/base/front"
+	"pupil/internal/base/system"
 	"pupil/internal/cli/config"
 	"pupil/internal/job"
 	"pupil/storage/diskcache"
@@ -148,11 +148,11 @@ func (f *machineFlags) advice(r *plan.Result, c plan.Config) (where, command str
 		where = fmt.Sprintf("on %s with %s as fast as this machine's", count(r.Machines, "machine"), count(r.Cores, "core"))
 	}
 	if c.Workers == 1 && !f.cluster {
-		return where, front.Called(front.Coordinator) + " run " + local.Quote(r.Job) + " --storage run"
+		return where, front.Called(front.Coordinator) + " run " + system.Quote(r.Job) + " --storage run"
 	}
-	command = "coordinator submit " + local.Quote(r.Job)
+	command = "coordinator submit " + system.Quote(r.Job)
 	if f.cluster && f.named {
-		command += " --coordinator " + local.Quote(strings.Join(f.client.Addresses, ","))
+		command += " --coordinator " + system.Quote(strings.Join(f.client.Addresses, ","))
 	}
 	if r.MaxWorkers > 0 {
 		command += fmt.Sprint(" --max-workers ", r.MaxWorkers)

@@ -9,11 +9,11 @@ import (
 	"strings"
 
 	"pupil/coordinator/plan"
-	"pupil/coordinator/run/local"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
+	"pupil/internal/base/system"
 	"pupil/internal/data/grouping"
-	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
 	"pupil/internal/job/wire"
 	"pupil/internal/net/arch"
 	"pupil/internal/task/tasks"
@@ -44,26 +44,26 @@ func printFindings(w io.Writer, r *plan.Result, c plan.Config) {
 // findingsCommand is the one that shows the findings.
 func findingsCommand(r *plan.Result, c plan.Config) string {
 	if r.Update != nil { // the findings cover the old images too
-		c = plan.Config{Pictures: filepath.Join(filepath.Dir(r.Job), source.SplitTrain)}
+		c = plan.Config{Pictures: filepath.Join(filepath.Dir(r.Job), splitname.Train)}
 	}
-	command := "pupil check " + local.Quote(location.Redact(c.Pictures)) + taskFlag(" %s", r)
+	command := "pupil check " + system.Quote(location.Redact(c.Pictures)) + taskFlag(" %s", r)
 	if c.Labels != "" {
-		command += " --labels " + local.Quote(location.Redact(c.Labels))
+		command += " --labels " + system.Quote(location.Redact(c.Labels))
 	}
 	if c.Columns.Label != "" {
-		command += " --label-columns " + local.Quote(c.Columns.Image+","+c.Columns.Label)
+		command += " --label-columns " + system.Quote(c.Columns.Image+","+c.Columns.Label)
 	}
 	if c.Columns.Encoding != "" {
-		command += " --label-encoding " + local.Quote(c.Columns.Encoding)
+		command += " --label-encoding " + system.Quote(c.Columns.Encoding)
 	}
 	if c.Assume != "" {
-		command += " --assume " + local.Quote(c.Assume)
+		command += " --assume " + system.Quote(c.Assume)
 	}
 	if c.Unlabelled != "" {
-		command += " --unlabelled " + local.Quote(location.Redact(c.Unlabelled))
+		command += " --unlabelled " + system.Quote(location.Redact(c.Unlabelled))
 	}
 	if npy.Named(c.Teacher) {
-		command += " --model " + local.Quote(location.Redact(c.Teacher))
+		command += " --model " + system.Quote(location.Redact(c.Teacher))
 	} else if i := slices.IndexFunc(r.Trials, func(t plan.Trial) bool { return t.Chosen }); i > 0 && tasks.Traits(r.Task).Raced { // the first is the command's default
 		command += " --model hf://" + r.Trials[i].Teacher
 	}

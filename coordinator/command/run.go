@@ -21,6 +21,7 @@ import (
 	"pupil/internal/base/system"
 	"pupil/internal/base/version"
 	"pupil/internal/cli/config"
+	"pupil/internal/evaluate"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
 	"pupil/internal/ops/phases"
@@ -46,7 +47,7 @@ type runFlags struct {
 	hint    string       // the command that resumes the run
 	made    *plan.Result // for the JSON
 	console *console
-	further func(*local.Summary) string // says how to get a better student, or ""
+	further func(*evaluate.Summary) string // says how to get a better student, or ""
 }
 
 const usualRespawns = 3
@@ -120,7 +121,7 @@ func runJob(cmd *cobra.Command, file string, f runFlags) error {
 	if err := f.check(); err != nil {
 		return config.Usage(err)
 	}
-	spec, err := job.LoadWith(file, f.set)
+	spec, err := job.Load(file, f.set)
 	if err != nil {
 		return config.Usage(err)
 	}
@@ -181,14 +182,14 @@ func quietLogger(cmd *cobra.Command) (*slog.Logger, error) {
 }
 
 // conclude prints what a run has reached. failed is its error.
-func (f *runFlags) conclude(w io.Writer, file string, s *local.Summary, failed error) error {
+func (f *runFlags) conclude(w io.Writer, file string, s *evaluate.Summary, failed error) error {
 	if s.Steps == 0 && s.Resume != "" {
 		return fmt.Errorf("stopped before the first step; start again with: %s", s.Resume)
 	}
 	var err error
 	if f.json {
 		err = printJSON(w, struct {
-			*local.Summary
+			*evaluate.Summary
 			Init *plan.Result `json:"init,omitempty"`
 		}{s, f.made})
 	}
@@ -207,7 +208,7 @@ func (f *runFlags) conclude(w io.Writer, file string, s *local.Summary, failed e
 }
 
 // printResult writes what a run has reached, for people.
-func (f *runFlags) printResult(w io.Writer, file string, s *local.Summary) error {
+func (f *runFlags) printResult(w io.Writer, file string, s *evaluate.Summary) error {
 	notes := ""
 	if m := f.made; m != nil && m.Omitted > 0 {
 		notes += fmt.Sprintf("It learned %d of the %d images, since the teacher had no time for the others.\n", m.Train, m.Train+m.Omitted)

@@ -1,13 +1,13 @@
 package command
 
 import (
-	"pupil/coordinator/run/local"
+	"pupil/internal/evaluate"
 	"pupil/internal/job/wire"
 	"pupil/internal/task"
 )
 
 // scoreSummary ends the run of a student whose task has a score but no verdict.
-func scoreSummary(s *local.Summary) string {
+func scoreSummary(s *evaluate.Summary) string {
 	score := "not measured, because no labelled images were held out"
 	if s.Score.Images > 0 {
 		score = s.Score.Text + "  (on " + count(s.Score.Images, "new image") + ")"
@@ -16,7 +16,7 @@ func scoreSummary(s *local.Summary) string {
 }
 
 // scoresSideBySide is sideBySide for a student whose task is not classes.
-func scoresSideBySide(s *local.Summary) (text string) {
+func scoresSideBySide(s *evaluate.Summary) (text string) {
 	var costs wire.Costs
 	if s.Costs != nil {
 		costs = *s.Costs

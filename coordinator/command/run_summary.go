@@ -8,8 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/coordinator/run/local"
 	"pupil/internal/base/front"
+	"pupil/internal/base/system"
+	"pupil/internal/evaluate"
 	"pupil/internal/job/refit"
 	"pupil/internal/job/wire"
 	"pupil/internal/task/tasks"
@@ -17,7 +18,7 @@ import (
 
 // printSummary ends a run: what was trained, what to do with it, and last the teacher and the student side by side. The job is that of a file with
 // overrides; "": its images are not on this machine.
-func printSummary(w io.Writer, s *local.Summary, file string, set []string) error {
+func printSummary(w io.Writer, s *evaluate.Summary, file string, set []string) error {
 	var rows strings.Builder
 	t := newTable(&rows)
 	row := func(name string, value any) { t.row(name, value) }
@@ -54,7 +55,7 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 		if s.Student != "" && s.Verdict.State != wire.StateFailed {
 			text += "\n" + useIt(delivered(s))
 			if !strings.Contains(s.Folder, "://") {
-				text += "Add images or classes:\n  " + front.Called(front.Coordinator) + " update " + local.Quote(s.Folder) + " IMAGES\n"
+				text += "Add images or classes:\n  " + front.Called(front.Coordinator) + " update " + system.Quote(s.Folder) + " IMAGES\n"
 			}
 			if file != "" && s.PlannedSteps == 0 && s.Classifier != nil && worthContinuing(s.Verdict) {
 				start := s.Student
@@ -65,7 +66,7 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 			}
 		}
 		if file != "" && s.Classifier.Text() != "" {
-			text += "See more metrics:\n  " + front.Called(front.Worker) + " eval " + local.Quote(s.Folder) + "\n"
+			text += "See more metrics:\n  " + front.Called(front.Worker) + " eval " + system.Quote(s.Folder) + "\n"
 		}
 		if s.Neighbours != nil {
 			text += "\n" + s.Neighbours.Text()
@@ -81,21 +82,21 @@ func printSummary(w io.Writer, s *local.Summary, file string, set []string) erro
 }
 
 // extractorSummary ends the run of a student whose images have no classes.
-func extractorSummary(s *local.Summary) string {
+func extractorSummary(s *evaluate.Summary) string {
 	return "\n" + extractorUse(s) + "\n" + extractorResult(s)
 }
 
-func extractorUse(s *local.Summary) string {
+func extractorUse(s *evaluate.Summary) string {
 	if s.Fidelity != nil && !s.Faces {
-		return "Use it in the teacher's place:\n  " + front.Called(front.Worker) + " export " + local.Quote(s.Student) + " --out smaller.onnx\n"
+		return "Use it in the teacher's place:\n  " + front.Called(front.Worker) + " export " + system.Quote(s.Student) + " --out smaller.onnx\n"
 	}
 	if s.Faces {
-		return fmt.Sprintf("Use it:\n  pupil enroll %s PEOPLE --gallery people.gallery\n  pupil identify %[1]s PHOTO --gallery people.gallery\n", local.Quote(s.Student))
+		return fmt.Sprintf("Use it:\n  pupil enroll %s PEOPLE --gallery people.gallery\n  pupil identify %[1]s PHOTO --gallery people.gallery\n", system.Quote(s.Student))
 	}
-	return "Use it:\n  pupil extract " + local.Quote(s.Student) + " IMAGES --normalize --out features.npy\n"
+	return "Use it:\n  pupil extract " + system.Quote(s.Student) + " IMAGES --normalize --out features.npy\n"
 }
 
-func extractorResult(s *local.Summary) (text string) {
+func extractorResult(s *evaluate.Summary) (text string) {
 	if c := s.Costs; c != nil {
 		if c.Teacher != nil { // else it is a file of features
 			text += "teacher" + costText(c.Teacher) + "\n"
@@ -112,7 +113,7 @@ func extractorResult(s *local.Summary) (text string) {
 }
 
 // sideBySide has a line for the teacher, if that was measured, and one for the student.
-func sideBySide(s *local.Summary) (text string) {
+func sideBySide(s *evaluate.Summary) (text string) {
 	if !tasks.Traits(s.Task).ByClass {
 		return scoresSideBySide(s)
 	}
@@ -199,14 +200,14 @@ func worthContinuing(v *wire.Verdict) bool {
 
 // jobCommand is a command of the coordinator for a job file with overrides.
 func jobCommand(name, file string, set []string) string {
-	words := []string{front.Called(front.Coordinator), name, local.Quote(file)}
+	words := []string{front.Called(front.Coordinator), name, system.Quote(file)}
 	for _, o := range set {
-		words = append(words, "--set", local.Quote(o))
+		words = append(words, "--set", system.Quote(o))
 	}
 	return strings.Join(words, " ")
 }
 
 // useIt says how a model predicts.
 func useIt(model string) string {
-	return "Use it:\n  " + front.Called(front.Worker) + " predict " + local.Quote(model) + " IMAGES\n"
+	return "Use it:\n  " + front.Called(front.Worker) + " predict " + system.Quote(model) + " IMAGES\n"
 }

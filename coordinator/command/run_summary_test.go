@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/run/local"
+	"pupil/internal/evaluate"
 	"pupil/internal/job/wire"
 )
 
@@ -18,7 +18,7 @@ func TestSummaryAdvice(t *testing.T) {
 		{wire.Verdict{State: wire.StateOverfitting, Actions: []wire.Action{{Action: wire.ActionPictures}}}, "worker predict s"},
 		{wire.Verdict{State: wire.StateOverfitting, Actions: []wire.Action{{Action: wire.ActionPictures}}}, "coordinator update r IMAGES"},
 	} {
-		var s local.Summary
+		var s evaluate.Summary
 		var out strings.Builder
 		s.Folder, s.Student, s.Verdict, s.Classifier = "r", "s", &c.verdict, &wire.Classifier{}
 		err := printSummary(&out, &s, "a.yaml", []string{"epochs=2"})
@@ -29,7 +29,7 @@ func TestSummaryAdvice(t *testing.T) {
 }
 
 func TestSummaryOmitsUnknownFigures(t *testing.T) {
-	for _, s := range []local.Summary{{}, {ImagesPerSecond: 50, Loss: 0.5}} {
+	for _, s := range []evaluate.Summary{{}, {ImagesPerSecond: 50, Loss: 0.5}} {
 		var out strings.Builder
 		err, known := printSummary(&out, &s, "", nil), s.ImagesPerSecond > 0
 		if text := out.String(); err != nil || strings.Contains(text, "images/s") != known || strings.Contains(text, "loss") != known {

@@ -278,7 +278,7 @@ func printWorkers(w io.Writer, workers []api.Worker, now time.Time) {
 		if !now.IsZero() {
 			row = append(row, x.Run, now.Sub(x.Heard).Round(time.Second/10).String()+" ago", "")
 			if x.Memory > 0 {
-				row[len(row)-1] = wire.Bytes(x.Memory)
+				row[len(row)-1] = plural.Bytes(x.Memory)
 			}
 		}
 		t.row(row...)

@@ -125,7 +125,7 @@ func resumeStored(cmd *cobra.Command, f submitFlags) error {
 }
 
 func submit(cmd *cobra.Command, file string, f submitFlags) error {
-	spec, err := job.LoadWith(file, f.set)
+	spec, err := job.Load(file, f.set)
 	if err != nil {
 		return config.Usage(err)
 	}

@@ -11,10 +11,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"pupil/coordinator/plan"
-	"pupil/coordinator/run/local"
 	"pupil/coordinator/run/project"
 	"pupil/internal/base/system"
 	"pupil/internal/cli/config"
+	"pupil/internal/evaluate"
 	"pupil/internal/job/wire"
 	"pupil/internal/ops/phases"
 	"pupil/internal/ops/tracing"
@@ -108,7 +108,7 @@ func (f *trainFlags) add(cmd *cobra.Command) {
 func (f *trainFlags) start(cmd *cobra.Command, c plan.Config) error {
 	c.Set = append(c.Set, f.run.set...)
 	f.run.console = &console{messages: cmd.ErrOrStderr(), verbose: f.verbose, folder: c.Folder}
-	f.run.further = func(s *local.Summary) string { return goingFurther(s, c, choices(cmd)) }
+	f.run.further = func(s *evaluate.Summary) string { return goingFurther(s, c, choices(cmd)) }
 	if f.machine.cluster {
 		return f.trainOnCluster(cmd, c)
 	}
@@ -213,5 +213,5 @@ func shellWord(arg string) string {
 	if strings.Contains(arg, "://") {
 		arg = location.Redact(arg)
 	}
-	return local.Quote(arg)
+	return system.Quote(arg)
 }

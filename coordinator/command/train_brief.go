@@ -7,7 +7,8 @@ import (
 	"strings"
 
 	"pupil/coordinator/plan"
-	"pupil/coordinator/run/local"
+	"pupil/internal/base/system"
+	"pupil/internal/evaluate"
 	"pupil/internal/job/wire"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
@@ -35,7 +36,7 @@ func briefPlan(r *plan.Result, c plan.Config, where string) string {
 }
 
 // briefSummary is the result with one interval, what the user must know about it, and the next command. log names the file with the rest, if there is one.
-func briefSummary(s *local.Summary, log string) string {
+func briefSummary(s *evaluate.Summary, log string) string {
 	if s.Student == "" { // it was stopped, and the error says how to go on
 		return ""
 	}
@@ -74,7 +75,7 @@ func briefSummary(s *local.Summary, log string) string {
 }
 
 // delivered is the folder of the model that a run has chosen, or else that of its student.
-func delivered(s *local.Summary) string {
+func delivered(s *evaluate.Summary) string {
 	if s.Choice != nil && s.Choice.Folder != "" {
 		return s.Choice.Folder
 	}
@@ -82,15 +83,15 @@ func delivered(s *local.Summary) string {
 }
 
 // choiceText is the paragraph about the models to choose from, if the run has one.
-func choiceText(s *local.Summary) string {
+func choiceText(s *evaluate.Summary) string {
 	if s.Choice == nil {
 		return ""
 	}
-	return "\n" + s.Choice.Text(local.Quote(s.Folder)) + "\n"
+	return "\n" + s.Choice.Text(system.Quote(s.Folder)) + "\n"
 }
 
 // briefScores has a line for the teacher, if there was one, and one for the student.
-func briefScores(s *local.Summary) (text string) {
+func briefScores(s *evaluate.Summary) (text string) {
 	var costs wire.Costs
 	if s.Costs != nil {
 		costs = *s.Costs
@@ -151,7 +152,7 @@ func inGroups(groups int) string {
 }
 
 // fromHome says where the images of the main figures are from, if the job has sites too.
-func fromHome(s *local.Summary) string {
+func fromHome(s *evaluate.Summary) string {
 	if s.Sites == nil {
 		return ""
 	}

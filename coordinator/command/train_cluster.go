@@ -5,11 +5,11 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/plan"
-	"pupil/coordinator/run/local"
 	"pupil/coordinator/run/remote"
 	"pupil/internal/base/interrupt"
 	"pupil/internal/base/plain"
 	"pupil/internal/cli/config"
+	"pupil/internal/evaluate"
 )
 
 // trainOnCluster is `train --for-cluster`, and that of update.
@@ -34,7 +34,7 @@ func (f *trainFlags) trainOnCluster(cmd *cobra.Command, c plan.Config) error {
 		return err
 	}
 	defer t.Close()
-	var s *local.Summary
+	var s *evaluate.Summary
 	err = f.machine.client.use(func(client *api.Client) (err error) {
 		there := remoteOf(cmd, client)
 		there.Notice, there.Display = func(text string) { f.run.console.notice(plain.Line(text)) }, f.run.console.display

@@ -19,6 +19,7 @@ import (
 	"pupil/internal/base/disk"
 	"pupil/internal/base/progress"
 	"pupil/internal/cli/config"
+	"pupil/internal/evaluate"
 	"pupil/internal/job/wire"
 )
 
@@ -95,7 +96,7 @@ func (c *console) path() string {
 }
 
 // asTyped returns the summary with paths that begin with the folder as the user has named it.
-func (c *console) asTyped(s local.Summary) *local.Summary {
+func (c *console) asTyped(s evaluate.Summary) *evaluate.Summary {
 	typed := func(path string) string {
 		if rest, ok := strings.CutPrefix(path, s.Folder+string(filepath.Separator)); ok && s.Folder != "" && c.path() != "" {
 			return filepath.Join(c.folder, rest)

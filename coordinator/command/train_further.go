@@ -8,21 +8,21 @@ import (
 	"strings"
 
 	"pupil/coordinator/plan"
-	"pupil/coordinator/run/local"
 	"pupil/coordinator/run/project"
 	"pupil/internal/base/front"
-	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
+	"pupil/internal/evaluate"
 	"pupil/internal/job/refit"
 	"pupil/internal/job/wire"
 )
 
 // goingFurther returns the command that goes on from a finished student whose run was cut short or whose teacher is well ahead, or else "". flags are the
 // job's choices.
-func goingFurther(s *local.Summary, c plan.Config, flags []string) string {
+func goingFurther(s *evaluate.Summary, c plan.Config, flags []string) string {
 	const ahead, longer = 0.04, 4
 	if s.CutFrom > 0 && s.Student != "" {
 		return fmt.Sprintf("The machine slowed down, so the run was cut from %d steps to %d. To finish it when the machine is free:\n  %s update %s %s --minutes %g\n",
-			s.CutFrom, s.TotalSteps, front.Called(front.Coordinator), shellWord(s.Folder), shellWord(filepath.Join(s.Folder, project.JobFolder, source.SplitTrain)), math.Ceil(c.Minutes))
+			s.CutFrom, s.TotalSteps, front.Called(front.Coordinator), shellWord(s.Folder), shellWord(filepath.Join(s.Folder, project.JobFolder, splitname.Train)), math.Ceil(c.Minutes))
 	}
 	scores := s.Classifier.Leading()
 	plain := c.Update == nil && c.Shrink == 0 && !c.Integer && c.Flash == 0 && c.RAM == 0 && c.Start != plan.None && !strings.Contains(c.Folder, "://")

@@ -26,13 +26,13 @@ func validateCommand() *cobra.Command {
 			"  pupil validate job.yaml --strict",
 		Args: config.Args(1, "one job file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			spec, err := job.LoadWith(args[0], overrides)
+			spec, err := job.Load(args[0], overrides)
 			if err != nil {
 				return config.Usage(err)
 			}
 			data := preflight.Check(cmd.Context(), spec, strict)
 			if len(data.Missing) == 0 && (strict || spec.Here()) {
-				if refusal, err := local.Refusal(cmd.Context(), "", args[0], overrides); err == nil && refusal != "" && len(data.Faults) == 0 {
+				if refusal, err := local.Refusal(cmd.Context(), args[0], overrides); err == nil && refusal != "" && len(data.Faults) == 0 {
 					data.Faults = append(data.Faults, refusal)
 				}
 			}

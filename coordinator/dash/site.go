@@ -174,10 +174,7 @@ func (s *Site) audit(w http.ResponseWriter, r *http.Request, leader *control.Ser
 	case <-r.Context().Done():
 		return context.Cause(r.Context())
 	}
-	l := audit.Ledger{Run: d.Run.Run, Committed: d.Committed}
-	for _, x := range d.Spans {
-		l.Spans = append(l.Spans, audit.Span(x))
-	}
+	l := audit.Ledger{Run: d.Run.Run, Committed: d.Committed, Spans: d.Spans}
 	report, err := audit.Run(r.Context(), d.Spec, l)
 	if err != nil {
 		return &api.Error{Code: api.Refused, Text: fmt.Sprintf("this coordinator cannot audit the run: %v", err)}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/base/usage"
 	"pupil/internal/data/matters"
 	"pupil/internal/job"
 	"pupil/internal/tools/testfile"
@@ -69,7 +70,7 @@ func TestFlagsAgainstTheFinishedPlan(t *testing.T) {
 				said = strings.Join(made.Warnings, "\n")
 			}
 			_, missing := os.Stat(c.Folder)
-			if errors.Is(err, ErrUsage) != c.refused || (missing != nil) != c.refused || !strings.Contains(said, c.said) || c.said == "" && strings.Contains(said, "--") {
+			if errors.Is(err, usage.Err) != c.refused || (missing != nil) != c.refused || !strings.Contains(said, c.said) || c.said == "" && strings.Contains(said, "--") {
 				t.Errorf("error %v, and it says: %s", err, said)
 			}
 		})

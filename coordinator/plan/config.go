@@ -102,10 +102,10 @@ type Config struct {
 	// CopyImages has the Workers copy the images of an Update to where this machine can read them. If it is nil or fails, they are read directly.
 	CopyImages func(context.Context, Config) (*Packed, error)
 
-	Task    string            // as in dataset.SourceOptions; "": the labels decide
-	Labels  string            // as in dataset.SourceOptions
+	Task    string            // as in dataset.Options; "": the labels decide
+	Labels  string            // as in dataset.Options
 	Columns labelfile.Columns // of that file
-	Assume  string            `json:",omitempty"` // as in dataset.SourceOptions
+	Assume  string            `json:",omitempty"` // as in dataset.Options
 	Groups  string            `json:",omitempty"` // the rule of dataset.Parts.FindGroups, or None; "": that of an old job, if any
 
 	// With one of the first two, or a folder named unlabelled among the classes, the teacher sorts the images that have no label.
@@ -127,12 +127,9 @@ type Config struct {
 	Version      string // of this build
 	Notice       func(text string)
 	Detail       func(text string) `json:"-"` // takes the notices that only explain a choice; nil: Notice does
-	Progress     func(what, unit string) Progress
+	Progress     func(what, unit string) task.Progress
 	Logger       *slog.Logger
 }
-
-// Progress shows how far something has come. Its calls come one after the other.
-type Progress task.Progress
 
 // Result is what was made.
 type Result struct {
@@ -195,9 +192,6 @@ type LeftOut struct {
 	Picture string `json:"picture"`
 	Reason  string `json:"reason"`
 }
-
-// ErrUsage marks errors of what the user asked for. Test for it with errors.Is.
-var ErrUsage = usage.Err
 
 // ErrNoWorkers marks an error of Config.Extract which says that the cluster has no workers to spare. This machine then plans the rest of the job itself.
 var ErrNoWorkers = errors.New("no worker is free")

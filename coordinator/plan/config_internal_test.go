@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/plan/recipe"
+	"pupil/internal/base/usage"
 	"pupil/internal/tools/testfile"
 )
 
@@ -88,7 +89,7 @@ func TestFree(t *testing.T) {
 			}
 			continue
 		}
-		if _, err := Make(t.Context(), c); !errors.Is(err, ErrUsage) || !strings.Contains(err.Error(), want) {
+		if _, err := Make(t.Context(), c); !errors.Is(err, usage.Err) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: error %v, want one that says %q", folder, err, want)
 		}
 	}

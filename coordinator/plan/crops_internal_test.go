@@ -26,7 +26,7 @@ func TestFaceRounds(t *testing.T) {
 	for i := range images {
 		testfile.Write(t, fmt.Sprintf("%s/%d.png", folder, i), testface.PNG(t, testface.Draw(96, 96, testface.Face{Person: i, X: 8, Y: 16, Cell: 8})))
 	}
-	s, err := dataset.OpenSourceWith(t.Context(), folder, dataset.SourceOptions{Labels: source.None})
+	s, err := dataset.OpenSource(t.Context(), folder, source.Options{Labels: source.None})
 	finder, other := face.OpenFinder(t.Context(), testface.Finder(t), nil)
 	if err := errors.Join(err, other); err != nil {
 		t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/base/usage"
 	"pupil/internal/data/classname"
 	"pupil/internal/data/target"
 	"pupil/internal/learn/featurefile"
@@ -40,7 +41,7 @@ func TestClassesOfDetections(t *testing.T) {
 		}
 		m := newStages(t, c)
 		err := m.pack()
-		if got := fmt.Sprint(m.d.split.classes, m.warnings, err); !strings.Contains(got, want) || !errors.Is(err, ErrUsage) && m.d.split.unlabelled != 4 {
+		if got := fmt.Sprint(m.d.split.classes, m.warnings, err); !strings.Contains(got, want) || !errors.Is(err, usage.Err) && m.d.split.unlabelled != 4 {
 			t.Errorf("%q: %s, want %s", classes, got, want)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/base/usage"
 	"pupil/internal/job"
 	"pupil/internal/job/setup"
 	"pupil/internal/teach"
@@ -63,7 +64,7 @@ func TestWordsThatCannotTeach(t *testing.T) {
 		blind: "the teacher does not see cat in 4 images; annotate it", None: "no annotation shows cat", testmodel.Folder(t, "dinov2"): "no annotation shows cat",
 	} {
 		c := Config{Pictures: garden(t), Folder: filepath.Join(t.TempDir(), "job"), Task: "boxes", Classes: []string{"cat"}, Teacher: teacher, Start: None, Minutes: 10}
-		if _, err := Make(t.Context(), newStages(t, c).Config); !errors.Is(err, ErrUsage) || !strings.Contains(err.Error(), want) {
+		if _, err := Make(t.Context(), newStages(t, c).Config); !errors.Is(err, usage.Err) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}
@@ -75,7 +76,7 @@ func TestDetectorsInputAndNamer(t *testing.T) {
 	plan := func(classes []string, objects, minutes float64) (*job.Teacher, string) {
 		s := &script{t: t, objects: objects, cache: map[string]bool{}}
 		made := must(s.plan(Config{Pictures: images, Folder: filepath.Join(t.TempDir(), "job"), Task: "boxes", Classes: classes, Start: None, Minutes: minutes}))
-		return must(job.LoadWith(made.Job, nil)).Teacher, s.log.String()
+		return must(job.Load(made.Job, nil)).Teacher, s.log.String()
 	}
 	publishStock(t)
 	for _, c := range []struct {
@@ -105,12 +106,12 @@ func TestNamedCropsInShards(t *testing.T) {
 	}))
 	named := []string{"teacher.head.crops=2", "teacher.second.model=" + testmodel.Reader(t, "siglip", tokenizers+"siglip")}
 	for _, half := range named {
-		if _, err := job.LoadWith(made.Job, []string{half}); err == nil || !strings.Contains(err.Error(), "teacher.head.crops") {
+		if _, err := job.Load(made.Job, []string{half}); err == nil || !strings.Contains(err.Error(), "teacher.head.crops") {
 			t.Errorf("%s alone: %v", half, err)
 		}
 	}
 	open := func(keys []string) *setup.Job {
-		return must(setup.OpenLook(ctx, must(job.LoadWith(made.Job, keys)), run))
+		return must(setup.OpenWarm(ctx, must(job.Load(made.Job, keys)), run, nil))
 	}
 	j := open(named)
 	want := must(teach.AnswersOf(ctx, j, teach.ExtractConfig{})).Probabilities

@@ -11,7 +11,7 @@ import (
 
 	"pupil/internal/base/plural"
 	"pupil/internal/data/dataset"
-	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
 	"pupil/internal/job"
 	"pupil/internal/job/refit"
 	"pupil/internal/job/wire"
@@ -99,11 +99,11 @@ func (c *executor) extend(ctx context.Context, d draft) (split, error) {
 		}
 	}
 	if all.HeldOut > 0 {
-		s.test, s.sealed, s.drawn = part{place: p.Test, images: all.HeldOut}, p.Report.Split == source.SplitTest, checksum
+		s.test, s.sealed, s.drawn = part{place: p.Test, images: all.HeldOut}, p.Report.Split == splitname.Test, checksum
 	}
 	if n := p.Report.Validation; n > 0 && len(s.classes) > 0 {
 		folder, _, _ := location.Split(p.Test) // the workers have opened these URLs
-		place, _ := location.Join(folder, source.SplitValidation)
+		place, _ := location.Join(folder, splitname.Validation)
 		s.validation = part{place: place, images: n}
 	}
 	if p.Rest != nil {
@@ -177,7 +177,7 @@ func (c *executor) copyImages(ctx context.Context, images Config, faces *facecro
 		parts = append(parts, s)
 	}
 	if p.Report.HeldOut {
-		parts[0].Split, parts[1].Split = source.SplitTrain, p.Report.Split
+		parts[0].Split, parts[1].Split = splitname.Train, p.Report.Split
 	}
 	return parts, nil
 }

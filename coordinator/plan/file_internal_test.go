@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/plan/recipe"
+	"pupil/internal/base/usage"
 	"pupil/internal/learn/featurefile"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/npy"
@@ -52,7 +53,7 @@ func TestRowsOfAFile(t *testing.T) {
 		t.Errorf("in reverse: %+v, %v", reversed.Teacher, err)
 	}
 	for want, rows := range map[string][]int{"for 3 of the 9 images": {0, 1, 2}, "no image of the class tulip": {0, 1, 4, 5, 8}} {
-		if _, _, err := keep(rows...); !errors.Is(err, ErrUsage) || !strings.Contains(err.Error(), want) {
+		if _, _, err := keep(rows...); !errors.Is(err, usage.Err) || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 
 // findGroups gives the images of a place their groups. Only the main images need have any, and only if the user has asked for that in this command.
 func (v *surveyor) findGroups(ctx context.Context, parts dataset.Parts, main bool) error {
-	o := dataset.SourceOptions{Labels: v.Labels, Columns: v.Columns}
+	o := source.Options{Labels: v.Labels, Columns: v.Columns}
 	if main && v.Groups == "" { // a packed dataset may have some
 		if v.grouping = parts[0].Groups; v.grouping == "" && !v.sample && !v.Faces {
 			v.Groups = parts.DetectGroups(ctx, o, v.notice)

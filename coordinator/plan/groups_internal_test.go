@@ -12,6 +12,7 @@ import (
 
 	"pupil/coordinator/plan/lineage"
 	"pupil/internal/base/subset"
+	"pupil/internal/base/usage"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/labelfile"
 	"pupil/internal/data/partition"
@@ -144,7 +145,7 @@ func TestWhatIsSaidAboutGroups(t *testing.T) {
 		if err == nil {
 			said = m.checked()
 		}
-		if errors.Is(err, ErrUsage) != c.fails || !strings.Contains(said, c.want) {
+		if errors.Is(err, usage.Err) != c.fails || !strings.Contains(said, c.want) {
 			t.Errorf("--groups %q: %q is not in:\n%s", c.groups, c.want, said)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/plan/recipe"
+	"pupil/internal/base/usage"
 	"pupil/internal/teach/dryrun"
 )
 
@@ -44,7 +45,7 @@ func TestShortlist(t *testing.T) {
 		if err == nil {
 			got = fmt.Sprint(within[0].network.Architecture, " at ", within[0].network.Size)
 		}
-		if !strings.HasSuffix(got, c.want) || err != nil && !errors.Is(err, ErrUsage) {
+		if !strings.HasSuffix(got, c.want) || err != nil && !errors.Is(err, usage.Err) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"pupil/internal/job/wire"
 	"pupil/internal/kernel"
 	"pupil/internal/kernel/transformer"
+	"pupil/internal/task"
 	"pupil/internal/teach/dryrun"
 	"pupil/internal/teach/extract"
 	"pupil/storage/diskcache"
@@ -152,7 +153,7 @@ func (l *localMachine) timeSteps(ctx context.Context, p probe, overrides []strin
 
 // stopwatch collects the steps of a run that is measured. It stops the run when the time is over.
 type stopwatch struct {
-	bar       Progress
+	bar       task.Progress
 	until     time.Time
 	stop      chan struct{}
 	stopped   bool

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/plan/recipe"
+	"pupil/internal/base/usage"
 	"pupil/internal/tools/testfile"
 )
 
@@ -42,7 +43,7 @@ func TestPrepareDrawings(t *testing.T) {
 
 func TestImagesThatAreAllAlikeAreShown(t *testing.T) {
 	m, _, _, err := prepared(t, 6, func(i int) image.Image { return image.NewGray(image.Rect(0, 0, 20+i, 20)) })
-	if _, missing := os.Stat(m.Folder + "-alike.png"); !errors.Is(err, ErrUsage) || !strings.Contains(err.Error(), "job-alike.png") || missing != nil {
+	if _, missing := os.Stat(m.Folder + "-alike.png"); !errors.Is(err, usage.Err) || !strings.Contains(err.Error(), "job-alike.png") || missing != nil {
 		t.Errorf("%v; the sheet: %v", err, missing)
 	}
 }

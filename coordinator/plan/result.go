@@ -13,7 +13,7 @@ import (
 	"pupil/coordinator/plan/recipe"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/usage"
-	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
 	"pupil/internal/job"
 	"pupil/storage/location"
 )
@@ -55,7 +55,7 @@ func (p planner) write(d draft, r *recipe.Recipe) (*job.Spec, error) {
 		return nil, usage.Mark(err)
 	}
 	if d.survey.sample {
-		if err := p.work.remove(sampleFolder, source.SplitTrain); err != nil {
+		if err := p.work.remove(sampleFolder, splitname.Train); err != nil {
 			return nil, err
 		}
 	}

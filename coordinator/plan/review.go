@@ -11,7 +11,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/dataset"
-	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
 	"pupil/internal/job/wire"
 	"pupil/internal/learn/review"
 	"pupil/internal/teach/extract"
@@ -119,7 +119,7 @@ func (p planner) recordLeaks(ctx context.Context, d draft) (known dataset.Review
 			return known, err
 		}
 	}
-	return known, p.work.write(ctx, source.SplitTrain, known.Write)
+	return known, p.work.write(ctx, splitname.Train, known.Write)
 }
 
 // relateHeldOut notes which held-out images are copies, which others have the same scene among those to train on, and which belong together.
@@ -179,7 +179,7 @@ func (p planner) recordCopies(ctx context.Context, d draft) (map[string]bool, er
 			}
 		}
 	}
-	return copies, p.work.write(ctx, source.SplitTrain, func(ctx context.Context, b storage.Bucket) error {
+	return copies, p.work.write(ctx, splitname.Train, func(ctx context.Context, b storage.Bucket) error {
 		return dataset.WriteCopies(ctx, b, slices.Collect(maps.Keys(copies)))
 	})
 }

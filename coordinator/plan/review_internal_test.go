@@ -11,7 +11,7 @@ import (
 
 	"pupil/internal/base/random"
 	"pupil/internal/data/dataset"
-	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
 	"pupil/internal/job/wire"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testscene"
@@ -21,10 +21,10 @@ import (
 func torn(t *testing.T, m *stages, groups map[string]int) int {
 	t.Helper()
 	held, both := map[int]bool{}, map[int]bool{}
-	for _, sum := range m.sums(source.SplitTest) {
+	for _, sum := range m.sums(splitname.Test) {
 		held[groups[sum]] = true
 	}
-	for _, sum := range m.sums(source.SplitTrain) {
+	for _, sum := range m.sums(splitname.Train) {
 		if held[groups[sum]] {
 			both[groups[sum]] = true
 		}
@@ -35,7 +35,7 @@ func torn(t *testing.T, m *stages, groups map[string]int) int {
 // stored is the review that a run would find.
 func stored(t *testing.T, m *stages) dataset.Review {
 	t.Helper()
-	r, err := m.open(source.SplitTrain).Review(t.Context(), m.open(source.SplitTest))
+	r, err := m.open(splitname.Train).Review(t.Context(), m.open(splitname.Test))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -69,7 +69,7 @@ func TestLearnedSeriesAreMeasuredToo(t *testing.T) {
 	}
 	m := packed(t, Config{Pictures: root})
 	made, trained := m.reviewed(), map[int]bool{}
-	for _, sum := range m.sums(source.SplitTrain) {
+	for _, sum := range m.sums(splitname.Train) {
 		trained[groups[sum]] = true
 	}
 	r := stored(t, m)

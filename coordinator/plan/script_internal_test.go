@@ -16,9 +16,11 @@ import (
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/site"
+	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
+	"pupil/internal/task"
 	"pupil/internal/teach/extract"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
@@ -59,7 +61,7 @@ func (s *script) note(format string, args ...any) {
 // plan makes a job on the scripted machine.
 func (s *script) plan(c Config) (*Result, error) {
 	c.Notice, c.Detail = func(text string) { s.note("%s", text) }, func(text string) { s.note("(%s)", text) }
-	c.Progress = func(string, string) Progress { return noProgress{} }
+	c.Progress = func(string, string) task.Progress { return noProgress{} }
 	return makeOn(s.t.Context(), c, func(r request) (machine, speed) {
 		s.localMachine = localMachine{r, 2, 2}
 		return s, speedOf(r.Config, 2, 16<<30, 10<<30)
@@ -202,7 +204,7 @@ func (s *script) busyCluster(c *Config) {
 // bucket makes a job's images the sample of many more, which a cluster's workers have counted.
 func (s *script) bucket(c *Config, report wire.Packed) {
 	s.cluster(c)
-	sample, source := mem.New(), must(dataset.OpenSourceWith(s.t.Context(), c.Pictures, dataset.SourceOptions{}))
+	sample, source := mem.New(), must(dataset.OpenSource(s.t.Context(), c.Pictures, source.Options{}))
 	unlabelled, _, err := partition.Separate(source, nil, false)
 	source.Images = append(source.Images, must(unlabelled, err)...)
 	if _, _, err := dataset.Import(s.t.Context(), sample, source, dataset.ImportOptions{}); err != nil {

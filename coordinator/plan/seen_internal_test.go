@@ -11,6 +11,7 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/data/assisted"
 	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
 	"pupil/internal/job/learned"
 	"pupil/internal/job/refit"
 	"pupil/internal/tools/testbucket"
@@ -32,8 +33,8 @@ func TestLearnedImagesAreNotHeldOut(t *testing.T) {
 	old := album(t, map[string][2]int{"rose": {0, 30}, "tulip": {30, 60}})
 	grown := album(t, map[string][2]int{"rose": {0, 20}, "tulip": {20, 60}, "iris": {60, 90}}) // and relabelled
 	first := packed(t, Config{Pictures: old})
-	measured := learned.NewImages(first.sums(source.SplitTrain))
-	final := measured.With(learned.NewImages(first.sums(source.SplitTest)))
+	measured := learned.NewImages(first.sums(splitname.Train))
+	final := measured.With(learned.NewImages(first.sums(splitname.Test)))
 
 	run := t.TempDir()
 	studentWith(t, filepath.Join(run, refit.Folder), learned.History{Images: measured})
@@ -59,7 +60,7 @@ func TestLearnedImagesAreNotHeldOut(t *testing.T) {
 			if _, err := (finished{planner: m.planner, draft: m.d}).countLearned(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			if held := m.d.split.test.images > 0; held != c.held || held && slices.ContainsFunc(m.sums(source.SplitTest), c.knows.Has) {
+			if held := m.d.split.test.images > 0; held != c.held || held && slices.ContainsFunc(m.sums(splitname.Test), c.knows.Has) {
 				t.Errorf("%s, teacher %q: %d are held out, or learned ones among them", name, config.Teacher, m.d.split.test.images)
 			}
 			said := slices.DeleteFunc(m.warnings, func(w string) bool { return !strings.Contains(w, "has learned") })
@@ -84,14 +85,14 @@ func TestAcceptedGuessesAreNotHeldOut(t *testing.T) {
 		images, record := filepath.Join(studio, assisted.Images), assisted.Record{}
 		testfile.Copy(t, images, album(t, map[string][2]int{"rose": {0, 30}, "tulip": {30, 60}}))
 		first := packed(t, Config{Pictures: images})
-		for _, sum := range slices.Concat(first.sums(source.SplitTest), subset.Spread(first.sums(source.SplitTrain), guessed-first.d.split.test.images)) {
+		for _, sum := range slices.Concat(first.sums(splitname.Test), subset.Spread(first.sums(splitname.Train), guessed-first.d.split.test.images)) {
 			record[sum] = assisted.Accepted
 		}
 		if err := record.Add(studio); err != nil {
 			t.Fatal(err)
 		}
 		m := packed(t, Config{Pictures: images})
-		if n := m.d.split.test.images; (n > 0) != held || held && slices.ContainsFunc(m.sums(source.SplitTest), record.Has) || !m.d.survey.assisted {
+		if n := m.d.split.test.images; (n > 0) != held || held && slices.ContainsFunc(m.sums(splitname.Test), record.Has) || !m.d.survey.assisted {
 			t.Errorf("with %d guesses, %d images are held out, or guesses among them", guessed, n)
 		}
 	}

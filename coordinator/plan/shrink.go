@@ -16,6 +16,7 @@ import (
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/dataset"
+	"pupil/internal/model"
 	"pupil/internal/net/arch"
 	"pupil/internal/teach/dryrun"
 	"pupil/storage"
@@ -78,7 +79,7 @@ func (v *surveyor) openUncut(ctx context.Context) error {
 		v.warn("the teacher's config.json has no normalize, so both networks get values from 0 to 1; add it if the teacher was trained differently")
 		teacher.Mean, teacher.Std = make([]float64, teacher.Channels), slices.Repeat([]float64{1}, teacher.Channels)
 	}
-	head := filepath.Join(v.Teacher, shrinker.HeadFile)
+	head := filepath.Join(v.Teacher, model.HeadFile)
 	if _, err := os.Stat(head); err == nil && v.Teacher != "" {
 		v.notice(fmt.Sprintf("the teacher's head is not part of its network; to classify with it, copy %s into the student's folder", system.Quote(head)))
 	}

@@ -11,7 +11,7 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/partition"
-	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
 	"pupil/internal/data/target"
 	"pupil/internal/job"
 	"pupil/internal/job/refit"
@@ -89,9 +89,9 @@ func (p *splitter) split(ctx context.Context, d draft) (_ split, err error) {
 	case same && d.teacher.omitted == 0 && len(d.survey.withheld) == p.withheld:
 		return d.split, nil
 	case d.survey.test != nil: // which pack replaces, if it has to
-		err = p.work.remove(source.SplitTrain)
+		err = p.work.remove(splitname.Train)
 	default:
-		err = p.work.remove(source.SplitTrain, source.SplitTest, spareFolder)
+		err = p.work.remove(splitname.Train, splitname.Test, spareFolder)
 	}
 	if err != nil {
 		return split{}, err
@@ -125,7 +125,7 @@ func (p *splitter) packOwn(ctx context.Context, from *survey) (s *split, err err
 	if from.validation != nil && len(from.labelled.Classes) == 0 { // a student without a classifier has no thresholds
 		p.notice("test measures the student, and val is not used; to learn from its images, move them to train")
 	} else if from.validation != nil {
-		s.validation, err = p.add(ctx, s, from.validation, source.SplitValidation, nil)
+		s.validation, err = p.add(ctx, s, from.validation, splitname.Validation, nil)
 	}
 	if from.test != nil && len(from.sites) == 0 && err == nil { // else the sites' images join it
 		s.test, err = p.add(ctx, s, from.test, from.test.Split, nil)
@@ -153,7 +153,7 @@ func (p *splitter) pack(ctx context.Context, d draft, c selection) (s split, err
 		train.Images, held.Images = slices.Concat(old, train.Images), slices.Concat(held.Images, c.held.Images)
 		s.unlabelled += len(slices.DeleteFunc(old, lineage.Labelled))
 	}
-	folder := source.SplitTest
+	folder := splitname.Test
 	if own := d.survey.test; own != nil && len(d.survey.sites) > 0 {
 		held, folder = new(*own), own.Split
 		held.Images = slices.Clone(own.Images)
@@ -175,7 +175,7 @@ func (p *splitter) pack(ctx context.Context, d draft, c selection) (s split, err
 		train.Images = thin(d, train.Images)
 		s.unlabelled = max(0, s.unlabelled-(all-len(train.Images)))
 	}
-	if s.train, err = p.add(ctx, &s, train, source.SplitTrain, parent.Train); err != nil {
+	if s.train, err = p.add(ctx, &s, train, splitname.Train, parent.Train); err != nil {
 		return s, err
 	}
 	s.sites = countSites(d.survey.sites, train.Images, held.Images)

@@ -12,6 +12,7 @@ import (
 	"pupil/coordinator/plan/check"
 	"pupil/internal/data/dataset"
 	"pupil/internal/job"
+	"pupil/internal/task"
 	"pupil/internal/tools/testfile"
 )
 
@@ -60,7 +61,7 @@ type stages struct {
 
 func newStages(t *testing.T, c Config) *stages {
 	m := &stages{t: t}
-	c.Notice, c.Progress = func(text string) { m.notices = append(m.notices, text) }, func(string, string) Progress { return noProgress{} }
+	c.Notice, c.Progress = func(text string) { m.notices = append(m.notices, text) }, func(string, string) task.Progress { return noProgress{} }
 	m.planner = newPlanner(c, workspace(t.TempDir()), newLocalMachine)
 	m.packer = &splitter{planner: m.planner}
 	return m

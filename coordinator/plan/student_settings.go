@@ -163,7 +163,7 @@ func planKeeping(ctx context.Context, own Config, work workspace, here func(requ
 		}
 		if err == nil && len(kept) > 0 {
 			var spec *job.Spec
-			if spec, err = job.Load(work.path(File)); err == nil {
+			if spec, err = job.Load(work.path(File), nil); err == nil {
 				refused = old.Misplaced(kept, spec)
 			}
 		}

@@ -15,7 +15,7 @@ import (
 	"pupil/internal/data/labelfile"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/site"
-	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
 )
@@ -245,7 +245,7 @@ func (v *surveyor) readAll(ctx context.Context, parts dataset.Parts, unlabelled 
 		}
 	}
 	for i, s := range parts[1:] { // test comes after val
-		v.validation, v.test, v.sealed = v.test, s, s.Split == source.SplitTest
+		v.validation, v.test, v.sealed = v.test, s, s.Split == splitname.Test
 		if v.traits().ByClass && !v.Faces {
 			v.compareClasses(s.Split, train.Classes, s.Classes)
 		}

@@ -72,7 +72,7 @@ func (v *surveyor) openFaceTeacher(ctx context.Context) (err error) {
 
 // openPhotographs finds the images of a job for faces.
 func (v *surveyor) openPhotographs(ctx context.Context) (dataset.Parts, error) {
-	o := dataset.SourceOptions{Labels: v.Labels, Columns: v.Columns, Assume: v.Assume}
+	o := source.Options{Labels: v.Labels, Columns: v.Columns, Assume: v.Assume}
 	parts, err := v.openImages(ctx, v.Pictures, o)
 	if errors.Is(err, usage.Err) && v.Labels == "" { // a heap may have any folders
 		o.Labels = source.None

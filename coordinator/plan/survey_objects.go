@@ -6,11 +6,13 @@ import (
 	"slices"
 
 	"pupil/augment"
-	"pupil/coordinator/plan/check"
 	"pupil/coordinator/plan/recipe"
+	"pupil/coordinator/plan/threshold"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/imagefile"
 	"pupil/internal/data/target"
+	"pupil/internal/model"
 	"pupil/internal/task/detector"
 	"pupil/internal/task/tasks"
 	"pupil/internal/teach/extract"
@@ -18,7 +20,7 @@ import (
 
 // usualSide is the shorter side of a packed image, in pixels. A random quarter of such an image nearly fills the largest student, whereas a whole
 // photograph would take longer to decode than to learn from.
-const usualSide = check.Side
+const usualSide = imagefile.Side
 
 // packedSide is the shorter side of this job's packed images, which small objects may raise.
 func (v *surveyor) packedSide() int { return max(usualSide, v.detail) }
@@ -61,7 +63,7 @@ func targetsOf(s *dataset.Source) (targets []string) {
 // measureTargets finds out how large the objects are, if the labels mark any, and so how large the images must stay.
 func (v *surveyor) measureTargets(task string, targets []string) {
 	zoomed := 1.25
-	if m := v.executor.speed().machines; tasks.Traits(task).Detected && v.budget.share(1)*float64(m.Workers*m.Threads) >= recipe.LavishMinutes {
+	if m := v.executor.speed().machines; tasks.Traits(task).Detected && v.budget.share(1)*float64(m.Workers*m.Threads) >= threshold.LavishMinutes {
 		zoomed = 2
 	}
 	if sizes := sizesOf(task, targets); sizes != (objectSizes{}) {
@@ -102,7 +104,7 @@ func (v *surveyor) glance(ctx context.Context, s *dataset.Source) error {
 // stay large enough for small objects, which the teacher's whole pass then measures.
 func (v *surveyor) seekObjects(ctx context.Context, s *dataset.Source, teacher *recipe.Model, sample []dataset.Image) error {
 	const growth, cautiousSide = 4, 1280
-	words := extract.Words{Classes: v.Classes, Prompts: []string{v.prompt()}, Descriptions: v.Descriptions}
+	words := model.Words{Classes: v.Classes, Prompts: []string{v.prompt()}, Descriptions: v.Descriptions}
 	least, most := detector.Visible, 32 // a score, and images
 	if teacher.Finds {                  // which is usually much faster
 		least, most = detector.TrainedThreshold, 128

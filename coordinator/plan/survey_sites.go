@@ -18,6 +18,7 @@ import (
 	"pupil/internal/data/partition"
 	"pupil/internal/data/site"
 	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
 	"pupil/internal/data/target"
 	"pupil/storage/location"
 )
@@ -71,7 +72,7 @@ func (v *surveyor) openSite(ctx context.Context, place string, home *dataset.Sou
 		}
 		return s, err
 	}
-	parts, unannotated := v.openImages(ctx, place, dataset.SourceOptions{Task: home.Task, Assume: v.Assume})
+	parts, unannotated := v.openImages(ctx, place, source.Options{Task: home.Task, Assume: v.Assume})
 	if unannotated == nil {
 		return v.joinAnnotated(parts, home), nil
 	}
@@ -133,7 +134,7 @@ func (v *surveyor) labelByFolders(s *dataset.Source, classes []string) {
 
 // siteNames names each site after its folder, or after the nearest one above that says more than "images".
 func siteNames(places []string) (names []string) {
-	vague := []string{"images", "photos", "pictures", "frames", "data", source.SplitTrain, source.SplitValidation, source.SplitTest}
+	vague := []string{"images", "photos", "pictures", "frames", "data", splitname.Train, splitname.Validation, splitname.Test}
 	for _, place := range places {
 		if place = location.Redact(place); !strings.Contains(place, "://") {
 			place, _ = filepath.Abs(place) // which fails only without a current folder

@@ -9,8 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/base/usage"
 	"pupil/internal/data/site"
-	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testscene"
 )
@@ -75,8 +76,8 @@ func TestASitesImagesAreHeldOut(t *testing.T) {
 		if got := m.made().Sites; !slices.Equal(got, []Site{c.want}) || m.d.teacher.head != (c.site == unlabelled) {
 			t.Errorf("%s: %v, and a teacher is needed: %t", name, got, m.d.teacher.head)
 		}
-		if m.d.survey.ownSplit && fmt.Sprint(m.atSite(source.SplitTest, "")) != "map[dog:2]" {
-			t.Errorf("%s: the user's own test images have become %v", name, m.atSite(source.SplitTest, ""))
+		if m.d.survey.ownSplit && fmt.Sprint(m.atSite(splitname.Test, "")) != "map[dog:2]" {
+			t.Errorf("%s: the user's own test images have become %v", name, m.atSite(splitname.Test, ""))
 		}
 	}
 }
@@ -103,7 +104,7 @@ func TestSitesThatAreRefused(t *testing.T) {
 		"use --unlabelled": {Pictures: home, Sites: []string{heap}, Faces: true},
 		"two classes":      {Pictures: heap, Sites: []string{heap}},
 	} {
-		if err := newStages(t, c).pack(); !errors.Is(err, ErrUsage) || !strings.Contains(err.Error(), want) {
+		if err := newStages(t, c).pack(); !errors.Is(err, usage.Err) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}

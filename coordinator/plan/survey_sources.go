@@ -8,12 +8,13 @@ import (
 	"fmt"
 	"slices"
 
-	"pupil/coordinator/plan/check"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/classname"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/source"
 	"pupil/internal/learn/facecrop"
+	"pupil/internal/task"
 	"pupil/internal/task/tasks"
 	"pupil/internal/zoo/stock"
 	"pupil/storage/npy"
@@ -21,7 +22,7 @@ import (
 
 // openLabelled finds the user's images and says what it understood. Of the other splits it keeps those that can measure the first.
 func (v *surveyor) openLabelled(ctx context.Context) (dataset.Parts, error) {
-	o := dataset.SourceOptions{Task: v.Task, Labels: v.Labels, Columns: v.Columns, Assume: v.Assume, Named: (v.Classes != nil || v.Detector) && v.Update == nil}
+	o := source.Options{Task: v.Task, Labels: v.Labels, Columns: v.Columns, Assume: v.Assume, Named: (v.Classes != nil || v.Detector) && v.Update == nil}
 	if v.Detections {
 		o.Named, o.Detections = true, v.Teacher
 	}
@@ -42,7 +43,7 @@ func (v *surveyor) openLabelled(ctx context.Context) (dataset.Parts, error) {
 			v.explain(line)
 		}
 	}
-	if at := slices.IndexFunc(parts[0].Classes, check.IsUnlabelled); at >= 0 && tasks.Traits(parts[0].Task).ByClass {
+	if at := slices.IndexFunc(parts[0].Classes, classname.Unlabelled); at >= 0 && tasks.Traits(parts[0].Task).ByClass {
 		v.explain(fmt.Sprintf("  %s is not a class: its images are unlabelled", parts[0].Classes[at]))
 	}
 	v.warnOtherFiles(parts[0])
@@ -79,7 +80,7 @@ func (v *surveyor) openUnlabelled(ctx context.Context) (*dataset.Source, error) 
 
 // openPlain finds the images of a place, and reads no labels.
 func (v *surveyor) openPlain(ctx context.Context, place string) (*dataset.Source, error) {
-	parts, err := v.openImages(ctx, place, dataset.SourceOptions{Labels: source.None})
+	parts, err := v.openImages(ctx, place, source.Options{Labels: source.None})
 	if err != nil {
 		return nil, err
 	}
@@ -108,8 +109,8 @@ func (v *surveyor) openCopies(ctx context.Context, faces *facecrop.Cropper, dire
 }
 
 // openImages finds the images of a place, which are read no larger than they are packed.
-func (v *surveyor) openImages(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error) {
-	var bar Progress // only where there are clips
+func (v *surveyor) openImages(ctx context.Context, place string, o source.Options) (dataset.Parts, error) {
+	var bar task.Progress // only where there are clips
 	if v.Progress != nil {
 		o.Progress = func(done, total int) {
 			if bar == nil {

@@ -10,7 +10,7 @@ import (
 	"pupil/coordinator/plan/recipe"
 	"pupil/coordinator/plan/threshold"
 	"pupil/internal/base/plural"
-	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
 	"pupil/internal/job/wire"
 	"pupil/internal/ops/phases"
 	"pupil/internal/teach/extract"
@@ -264,7 +264,7 @@ func (s *selector) options(d draft) (o extract.Options, err error) {
 	if err != nil {
 		return o, err
 	}
-	o = extract.Options{Task: d.survey.task, Train: source.SplitTrain, Partial: d.split.partial, Sites: d.split.siteList(), DefaultSize: r.Summary().Size}
+	o = extract.Options{Task: d.survey.task, Train: splitname.Train, Partial: d.split.partial, Sites: d.split.siteList(), DefaultSize: r.Summary().Size}
 	if !d.survey.sample {
 		o.Test = cmp.Or(d.split.test.place, d.split.spare.place)
 	}

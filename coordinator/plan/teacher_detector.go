@@ -17,6 +17,7 @@ import (
 	"pupil/internal/data/classname"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/target"
+	"pupil/internal/model"
 	"pupil/internal/net/arch"
 	"pupil/internal/task/detector"
 	"pupil/internal/task/scene"
@@ -95,7 +96,7 @@ func (s *selector) tryDetector(ctx context.Context, d draft, needed bool) (teach
 	const tried = 20 // images
 	t := d.teacher
 	trial, err := s.try(ctx, d, tried, s.budget.share(trialShare))
-	if errors.Is(err, extract.ErrWords) && !needed { // such as a name that is too long to read
+	if errors.Is(err, model.ErrWords) && !needed { // such as a name that is too long to read
 		s.notice(fmt.Sprintf("no detector is tried as the teacher: %v", err))
 		return t.dismissed(), nil
 	} else if err != nil {
@@ -173,7 +174,7 @@ func (s *selector) detect(ctx context.Context, d draft) (t teaching, err error) 
 	if d.teacher.second, err = s.chooseNamer(ctx, d); err != nil {
 		return t, err
 	}
-	if t, err = s.findObjects(ctx, d); errors.Is(err, detector.ErrNamer) && errors.Is(err, extract.ErrWords) { // as without its tokenizer
+	if t, err = s.findObjects(ctx, d); errors.Is(err, detector.ErrNamer) && errors.Is(err, model.ErrWords) { // as without its tokenizer
 		d.teacher.second = s.withoutNamer(err)
 		return s.findObjects(ctx, d)
 	}
@@ -240,7 +241,7 @@ func (v *surveyor) findClasses(ctx context.Context, s *dataset.Source) error {
 	teacher, sample := v.given.model, subset.Spread(s.Images, most)
 	bar := v.Progress("finding the classes", "images")
 	defer bar.Close()
-	targets, err := extract.Glance(ctx, v.work.place(teacher), extract.Words{Classes: teacher.Classes}, clear, sample, func(done int) { bar.Set(done, len(sample)) })
+	targets, err := extract.Glance(ctx, v.work.place(teacher), model.Words{Classes: teacher.Classes}, clear, sample, func(done int) { bar.Set(done, len(sample)) })
 	if err != nil {
 		return err
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
 	"pupil/internal/job/learned"
 	"pupil/internal/net/nn"
 	"pupil/internal/tools/testfile"
@@ -64,7 +64,7 @@ func TestExamTakesOnlyNewImages(t *testing.T) {
 	}
 	folders["val/rose"], folders["val/tulip"] = [2]int{30, 33}, [2]int{33, 36}
 	images := album(t, folders)
-	known := packed(t, Config{Pictures: images}).sums(source.SplitValidation)[:4]
+	known := packed(t, Config{Pictures: images}).sums(splitname.Validation)[:4]
 	m := packed(t, Config{Name: "flowers", Pictures: images, Teacher: studentWith(t, t.TempDir(), learned.History{Images: learned.NewImages(known)})})
 	if g := must(m.selector().grade(t.Context(), m.d, must(m.selector().chooseExam(t.Context(), m.d)))); !g.Held || g.Images != 2 {
 		t.Errorf("%+v", g)

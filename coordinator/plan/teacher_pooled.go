@@ -14,7 +14,7 @@ import (
 	"pupil/internal/data/classname"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
-	"pupil/internal/teach/extract"
+	"pupil/internal/model"
 	"pupil/internal/zoo/hub"
 	"pupil/internal/zoo/stock"
 )
@@ -239,7 +239,7 @@ func (s *selector) tryWithNames(ctx context.Context, d draft, images int, minute
 		named.prompt, named.calibrate = stock.Prompt(s.About), true
 	}
 	trial, err := s.try(ctx, d.with(named), images, minutes)
-	if named.calibrate && errors.Is(err, extract.ErrWords) {
+	if named.calibrate && errors.Is(err, model.ErrWords) {
 		if hub.Failed(err) {
 			s.warn("the teacher does not read the names of the classes: %v", err)
 		}

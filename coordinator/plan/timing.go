@@ -12,7 +12,7 @@ import (
 	"pupil/coordinator/plan/recipe"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/dataset"
-	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
 	"pupil/internal/data/target"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
@@ -205,7 +205,7 @@ func (p probe) job(ctx context.Context, overrides []string) (*job.Spec, error) {
 		return nil, err
 	}
 	if sampled := p.draft.split.sampled; sampled > 0 {
-		spec.Dataset.Train, spec.Dataset.Validation, spec.Dataset.Test = source.SplitTrain, "", ""
+		spec.Dataset.Train, spec.Dataset.Validation, spec.Dataset.Test = splitname.Train, "", ""
 		if spec.Batch > sampled {
 			spec.Batch, spec.Lanes = spec.Batch/spec.Lanes, 1
 		}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/base/usage"
 	"pupil/internal/data/dataset"
 	"pupil/internal/tools/testfile"
 )
@@ -46,7 +47,7 @@ func TestHeaps(t *testing.T) {
 
 func TestAHeapNeedsClasses(t *testing.T) {
 	unlabelled := album(t, map[string][2]int{"": {0, 4}})
-	if err := newStages(t, Config{Pictures: unlabelled, Unlabelled: unlabelled}).pack(); !errors.Is(err, ErrUsage) {
+	if err := newStages(t, Config{Pictures: unlabelled, Unlabelled: unlabelled}).pack(); !errors.Is(err, usage.Err) {
 		t.Errorf("without classes: %v", err)
 	}
 }

@@ -227,7 +227,7 @@ func (s *selector) inherit(ctx context.Context, d draft) (t teaching, settled bo
 	if t.model, err = s.models.open(ctx, "the old teacher", localPath(old.Model), "teacher"); err == nil {
 		t.second.model, err = s.models.open(ctx, "the old second teacher", localPath(old.Second.Model), "second")
 	}
-	if errors.Is(err, ErrUsage) && t.prompt == "" {
+	if errors.Is(err, usage.Err) && t.prompt == "" {
 		s.warn("continuing without %v", err)
 		return d.teacher, false, nil
 	} else if err != nil {

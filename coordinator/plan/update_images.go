@@ -18,6 +18,7 @@ import (
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
 	"pupil/internal/data/target"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
@@ -221,7 +222,7 @@ func (v *surveyor) readOldAndNew(ctx context.Context, old *lineage.Merge, parts 
 		v.ownSplit, v.sealed = true, s.Cooldown.Patience == 0 || s.Dataset.Validation != ""
 	}
 	if len(parts) > 1 {
-		old.Test.Images, v.sealed = append(old.Test.Images, parts[1].Images...), v.sealed || parts[1].Split == source.SplitTest
+		old.Test.Images, v.sealed = append(old.Test.Images, parts[1].Images...), v.sealed || parts[1].Split == splitname.Test
 		fresh.Refused, v.holdOut = append(fresh.Refused, parts[1].Refused...), -1
 	}
 	for _, s := range []*dataset.Source{old.Train, old.Test} {
@@ -243,7 +244,7 @@ func (v *surveyor) readOldAndNew(ctx context.Context, old *lineage.Merge, parts 
 func (v *surveyor) takeValidation(parts dataset.Parts) (others dataset.Parts, validation *dataset.Source) {
 	old := v.update.parent.Spec
 	hadBoth := old != nil && old.Dataset.Validation != "" && !v.Update.Replace
-	if len(parts) > 1 && parts[1].Split == source.SplitValidation && (len(parts) > 2 || hadBoth) {
+	if len(parts) > 1 && parts[1].Split == splitname.Validation && (len(parts) > 2 || hadBoth) {
 		return slices.Concat(parts[:1], parts[2:]), parts[1]
 	}
 	return parts, nil

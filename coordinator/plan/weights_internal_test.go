@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/plan/recipe"
+	"pupil/internal/base/usage"
 	"pupil/internal/job"
 	"pupil/internal/job/learned"
 	"pupil/internal/tools/testfile"
@@ -68,13 +69,13 @@ func TestHubModelsArePinned(t *testing.T) {
 		t.Fatal(err)
 	}
 	file := m.work.path(File)
-	s, err := job.Load(file)
+	s, err := job.Load(file, nil)
 	if text := string(testfile.Read(t, file)); err != nil || s.Teacher.Model != pinned || s.Teacher.SHA256 != sum || s.Student.Init != pinned ||
 		s.Student.InitSHA256 != sum || !strings.Contains(text, "licence: mit") {
 		t.Errorf("%v:\n%s", err, text)
 	}
 	for address, want := range map[string]string{"runs/one": "no weights in runs/one", "timm/one": "no such file or folder", "hf://acme/nett": "spelling", "hf://net": "owner"} {
-		if _, err := m.models.open(t.Context(), "--flag", address, "t"); !errors.Is(err, ErrUsage) || !strings.Contains(err.Error(), want) {
+		if _, err := m.models.open(t.Context(), "--flag", address, "t"); !errors.Is(err, usage.Err) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", address, err)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"pupil/internal/base/system"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
 	"pupil/internal/job"
 	"pupil/internal/job/refit"
 	"pupil/internal/task/tasks"
@@ -131,11 +132,11 @@ func (f *Findings) open(ctx context.Context, key, url string) *dataset.Dataset {
 	}
 	if errors.Is(err, storage.ErrNotFound) && location.Local(url) {
 		place := system.FilePath(strings.TrimPrefix(location.Redact(url), "file://"))
-		if _, err := storage.ReadAll(ctx, storage.Prefix(b, source.SplitTrain), dataset.ManifestKey, 1<<30); err == nil {
-			f.fault("%s: %s contains several datasets; use the one in %s/%s", key, place, place, source.SplitTrain)
+		if _, err := storage.ReadAll(ctx, storage.Prefix(b, splitname.Train), dataset.ManifestKey, 1<<30); err == nil {
+			f.fault("%s: %s contains several datasets; use the one in %s/%s", key, place, place, splitname.Train)
 			return nil
 		}
-		if s, err := dataset.OpenSourceWith(ctx, url, dataset.SourceOptions{Labels: source.None}); err == nil && len(s.Images) > 0 {
+		if s, err := dataset.OpenSource(ctx, url, source.Options{Labels: source.None}); err == nil && len(s.Images) > 0 {
 			f.fault("%s: the %s in %s %s not packed; pack them with `pupil data import %s DEST`, and use DEST here",
 				key, plural.Count(len(s.Images), "image"), place, plural.Word(len(s.Images), "is", "are"), place)
 			return nil

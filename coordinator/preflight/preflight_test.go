@@ -11,6 +11,7 @@ import (
 	"pupil/coordinator/preflight"
 	"pupil/internal/base/random"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/source"
 	"pupil/internal/job"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
@@ -55,7 +56,7 @@ func heavy(t *testing.T) string {
 
 func pack(t *testing.T, root string) string {
 	t.Helper()
-	s, err := dataset.OpenSourceWith(t.Context(), root, dataset.SourceOptions{})
+	s, err := dataset.OpenSource(t.Context(), root, source.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -51,7 +51,7 @@ func (c *cluster3) trial(p *planner, train, test string) <-chan error {
 func photographs(t *testing.T, width int) string {
 	folder, packed := t.TempDir(), system.FileURL(t.TempDir())
 	testfile.Write(t, folder+"/a.png", testface.PNG(t, testface.Draw(width, 32)))
-	s, err := dataset.OpenSourceWith(t.Context(), folder, dataset.SourceOptions{Labels: source.None})
+	s, err := dataset.OpenSource(t.Context(), folder, source.Options{Labels: source.None})
 	if err == nil {
 		defer s.Close()
 		_, _, err = dataset.Import(t.Context(), testbucket.Open(t, packed), s, dataset.ImportOptions{})

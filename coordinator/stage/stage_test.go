@@ -28,7 +28,7 @@ func load(t *testing.T, overrides ...string) *job.Spec {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "job.yaml")
 	testfile.Write(t, file, []byte(someJob))
-	s, err := job.LoadWith(file, overrides)
+	s, err := job.Load(file, overrides)
 	if err != nil {
 		t.Fatal(err)
 	}

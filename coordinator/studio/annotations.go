@@ -11,6 +11,7 @@ import (
 
 	"pupil/coordinator/studio/album"
 	"pupil/coordinator/studio/assist"
+	"pupil/coordinator/studio/sorter"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/annotation"
@@ -24,7 +25,7 @@ type annotations struct {
 	classes  []string
 	fault    error       // of the list of classes
 	images   []annotated // by name
-	at       map[Picture]int
+	at       map[album.Path]int
 	revision uint64 // changes with any of these
 }
 
@@ -81,7 +82,7 @@ func (s *Studio) refresh() error {
 
 // readAnnotations takes the labels whose files have not changed from an earlier reading.
 func (s *Studio) readAnnotations(before *annotations) (*annotations, error) {
-	p, a, revision := s.project, &annotations{at: map[Picture]int{}}, fnv.New64a()
+	p, a, revision := s.project, &annotations{at: map[album.Path]int{}}, fnv.New64a()
 	test, err := p.testSet()
 	if err != nil {
 		return nil, err
@@ -94,7 +95,7 @@ func (s *Studio) readAnnotations(before *annotations) (*annotations, error) {
 	for i, sum := range s.album.SumsSoFar(files) {
 		m := annotated{File: files[i], sum: sum, path: p.path(imagesFolder, files[i].Class, filepath.FromSlash(files[i].Name))}
 		var old label
-		if at, known := before.at[Picture(m.Path)]; known && same {
+		if at, known := before.at[m.Path]; known && same {
 			old = before.images[at].label
 		}
 		file := labelFile(m.path)
@@ -103,7 +104,7 @@ func (s *Studio) readAnnotations(before *annotations) (*annotations, error) {
 		}
 		m.test = test.Has(sum)
 		m.waiting = m.test && (!test[sum] || m.boxes == nil)
-		owners[file], a.at[Picture(m.Path)], a.images = m.Name, i, append(a.images, m)
+		owners[file], a.at[m.Path], a.images = m.Name, i, append(a.images, m)
 		fmt.Fprintln(revision, m.Path, m.sum, m.version, m.test, m.waiting)
 	}
 	fmt.Fprintln(revision, a.classes)
@@ -160,7 +161,7 @@ func (a *annotations) reserved(inPage func(album.Sum) bool) func(album.Sum) bool
 		needed := false
 		for class := range classes {
 			examples[class]++
-			needed = needed || examples[class] <= album.FewLabels
+			needed = needed || examples[class] <= sorter.FewLabels
 		}
 		reserved[m.sum] = reserved[m.sum] || needed || inPage(m.sum)
 	}

@@ -63,6 +63,6 @@ func deliver(ctx context.Context, place, model string) error {
 	}
 	v := &run.Job.Spec.Evaluate
 	v.Best, v.MaxMS, v.MaxMB = model, 0, 0
-	_, err = run.Conclude(ctx, evaluate.EvaluateConfig{Threads: system.Threads(), Cache: cache})
+	_, err = run.Conclude(ctx, evaluate.Config{Threads: system.Threads(), Cache: cache})
 	return err
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"strings"
 
+	"pupil/coordinator/studio/album"
 	"pupil/internal/base/system"
 	"pupil/internal/data/source"
 	"pupil/internal/model"
@@ -59,7 +60,7 @@ func classify(ctx context.Context, folder string, q question) ([]Answer, error) 
 		if r.Broken == nil {
 			said, label := p.Predict(r).(classes.Prediction), inference.ClassName(set.Classes, r.Label)
 			answers = append(answers, Answer{
-				Picture: Picture{label, strings.TrimPrefix(r.Name, label+"/")}, Guesses: said.Classes, None: said.None, AnsweredBy: said.AnsweredBy, Explanation: r.Explanation,
+				Path: album.Path{Class: label, Name: strings.TrimPrefix(r.Name, label+"/")}, Guesses: said.Classes, None: said.None, AnsweredBy: said.AnsweredBy, Explanation: r.Explanation,
 			})
 		}
 		return nil

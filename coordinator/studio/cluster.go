@@ -14,6 +14,7 @@ import (
 	"pupil/coordinator/plan/settings"
 	"pupil/coordinator/run/local"
 	"pupil/coordinator/run/remote"
+	"pupil/internal/evaluate"
 	"pupil/internal/job/wire"
 	"pupil/internal/task"
 )
@@ -21,8 +22,7 @@ import (
 // Cluster is where trainings run when this machine is too small for them.
 type Cluster struct {
 	Client *api.Client
-	Name   string        // for people
-	NewRun func() string // a name that no run has; nil: one with the time
+	Name   string // for people
 }
 
 // planOnCluster has a job planned for the cluster's workers, and with their help. Without any, the job is planned for this machine and waits for one.
@@ -34,13 +34,6 @@ func planOnCluster(ctx context.Context, there *remote.Client, c *plan.Config) er
 		there.Plan(c)
 	}
 	return err
-}
-
-func (c *Cluster) newRun() string {
-	if c.NewRun == nil {
-		return remote.RunName("studio")
-	}
-	return c.NewRun()
 }
 
 // remote returns the cluster's client, which shows its progress on the page.
@@ -89,7 +82,7 @@ func (s *Studio) trainOnCluster(ctx context.Context, there remote.Client, w *req
 	case last.Phase == cluster.Failed:
 		return fmt.Errorf("%s: %s", name, last.Reason)
 	case last.Phase == cluster.Finished:
-		if _, err = there.DownloadAs(ctx, name, c.Storage, c.Spec); err != nil {
+		if _, err = there.Download(ctx, name, c.Storage, c.Spec); err != nil {
 			keep = true
 			return fmt.Errorf("the student and the images are still on the cluster, as run %s: %w", name, err)
 		}
@@ -98,7 +91,7 @@ func (s *Studio) trainOnCluster(ctx context.Context, there remote.Client, w *req
 	if err := there.DownloadCheckpoints(ctx, name, c.Storage, c.Spec); err != nil {
 		return err
 	}
-	_, err = local.Finish(ctx, c, &local.Summary{
+	_, err = local.Finish(ctx, c, &evaluate.Summary{
 		Job: c.Spec.Name, Outcome: string(last.Phase), Steps: last.Step, TotalSteps: last.Total, Workers: len(last.Workers), Loss: last.Loss,
 		ImagesPerSecond: last.ImagesPerSecond, MutualInformation: last.MutualInformation, WeightsSHA256: last.Weights, JobDigest: last.Digest,
 		Version: s.config.Version, Folder: c.Storage, Ended: time.Now().UTC(),

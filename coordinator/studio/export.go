@@ -16,7 +16,7 @@ import (
 
 	"pupil/internal/base/system"
 	"pupil/internal/cli/workercmd"
-	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
 	"pupil/internal/job/wire"
 	"pupil/internal/learn/featurecache"
 	"pupil/internal/net/target"
@@ -166,7 +166,7 @@ func (s *Studio) convert(ctx context.Context, number int, e Export, folder strin
 	err := worker.Run(ctx)
 	if _, refused := errors.AsType[*workercmd.Refusal](err); refused && (e.int8 || e.target == "micro") {
 		// The run no longer finds the images to calibrate with: the folder was moved, or a cluster has trained.
-		worker.Args, f.Notes = append(args, "--images", s.project.training(number, jobFolder, source.SplitTrain)), nil
+		worker.Args, f.Notes = append(args, "--images", s.project.training(number, jobFolder, splitname.Train)), nil
 		err = worker.Run(ctx)
 	}
 	if err != nil {

@@ -7,7 +7,9 @@ import (
 	"testing"
 
 	"pupil/coordinator/plan"
+	"pupil/coordinator/studio/album"
 	"pupil/internal/net/target"
+	"pupil/internal/task/classes"
 	"pupil/internal/tools/testfile"
 )
 
@@ -62,11 +64,11 @@ func TestBetter(t *testing.T) {
 func TestBetterWithOtherClasses(t *testing.T) {
 	p := openTest(t)
 	for i, right := range []int{95, 90, 60} {
-		classes, answers := []string{"a", "b", "c"}[:min(3, 2+i)], []Answer{}
+		names, answers := []string{"a", "b", "c"}[:min(3, 2+i)], []Answer{}
 		for n := range 100 {
-			answers = append(answers, Answer{Picture: Picture{Class: "a"}, Guesses: []Guess{{Class: classes[min(1, n/right)]}}})
+			answers = append(answers, Answer{Path: album.Path{Class: "a"}, Guesses: []classes.Guess{{Class: names[min(1, n/right)]}}})
 		}
-		made := &plan.Result{Classes: classes, Warnings: []string{"this machine is busy with other work; the time estimate assumes that it is idle"}}
+		made := &plan.Result{Classes: names, Warnings: []string{"this machine is busy with other work; the time estimate assumes that it is idle"}}
 		for name, v := range map[string]any{requestFile: request{Made: made}, answersFile: answers, "run/summary.json": nil, "job/job.yaml": map[string]string{"name": "x"}} {
 			testfile.Write(t, p.training(i+1, name), testfile.Marshal(t, v))
 		}

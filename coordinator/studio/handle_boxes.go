@@ -87,16 +87,16 @@ func (s *Studio) listBoxes(w http.ResponseWriter, r *http.Request) (any, error) 
 	default:
 		return nil, refuse("there is no board %.40q", q.Show)
 	}
-	list := make([]Picture, len(images))
+	list := make([]album.Path, len(images))
 	for i, m := range images {
-		list[i] = Picture(m.Path)
+		list[i] = m.Path
 	}
 	return list, nil
 }
 
 // boxed is an image as the editor shows it.
 type boxed struct {
-	Picture
+	album.Path
 	Stamp   string         `json:"stamp"`           // the same for the same content
 	Version string         `json:"version"`         // of its label
 	Boxes   []prelabel.Box `json:"boxes"`           // of its label, or else the guesses
@@ -109,7 +109,7 @@ type boxed struct {
 
 // showBoxes answers with some images, of which the first is open. Those that are gone are left out.
 func (s *Studio) showBoxes(w http.ResponseWriter, r *http.Request) (any, error) {
-	var wanted []Picture
+	var wanted []album.Path
 	if err := read(w, r, &wanted); err != nil {
 		return nil, err
 	}
@@ -123,7 +123,7 @@ func (s *Studio) showBoxes(w http.ResponseWriter, r *http.Request) (any, error) 
 			continue
 		}
 		m := a.images[at]
-		b := boxed{Picture: p, Stamp: m.Stamp(), Version: m.version, Boxes: []prelabel.Box{}, Done: learned(m) || measures(m), Test: m.test, Fault: m.fault}
+		b := boxed{Path: p, Stamp: m.Stamp(), Version: m.version, Boxes: []prelabel.Box{}, Done: learned(m) || measures(m), Test: m.test, Fault: m.fault}
 		if m.boxes != nil { // an earlier build may have drawn an annotated image for the test set
 			b.Boxes = prelabel.Given(m.boxes)
 		} else if open(m) {
@@ -138,7 +138,7 @@ func (s *Studio) showBoxes(w http.ResponseWriter, r *http.Request) (any, error) 
 
 // labelling is what the user has made of an image.
 type labelling struct {
-	Picture
+	album.Path
 	Version string       // of the label that the page has seen
 	Boxes   []target.Box // nil takes the annotation away
 }
@@ -150,7 +150,7 @@ func (s *Studio) saveBoxes(w http.ResponseWriter, r *http.Request) (any, error) 
 		return nil, err
 	}
 	a, verb := s.annotations.Load(), "annotated "
-	if at, there := a.at[l.Picture]; l.Boxes == nil {
+	if at, there := a.at[l.Path]; l.Boxes == nil {
 		verb = "cleared "
 	} else if there && (learned(a.images[at]) || measures(a.images[at])) {
 		verb = "corrected "
@@ -186,7 +186,7 @@ func (s *Studio) acceptBoxes(w http.ResponseWriter, r *http.Request) (any, error
 func (s *Studio) annotate(ctx context.Context, e *edit, l labelling) (version string, err error) {
 	const most = 10_000
 	a, p := s.annotations.Load(), s.project
-	at, there := a.at[l.Picture]
+	at, there := a.at[l.Path]
 	if !there {
 		return "", fmt.Errorf("%w: it was moved or deleted", ErrMissing)
 	}

@@ -83,7 +83,7 @@ func (s *Studio) label(w http.ResponseWriter, r *http.Request) (any, error) {
 func (s *Studio) noteAssisted(moves []guessedMove) error {
 	paths, record := make([]album.Path, len(moves)), assisted.Record{}
 	for i, m := range moves {
-		paths[i] = album.Path(m.Picture)
+		paths[i] = album.Path(m.Path)
 	}
 	sums, guesses := s.album.Guesses(paths)
 	for i, m := range moves {
@@ -99,10 +99,10 @@ func (s *Studio) noteAssisted(moves []guessedMove) error {
 }
 
 // places returns where moved images are now.
-func places(moves []move, names []string) []Picture {
-	now := make([]Picture, len(moves))
+func places(moves []move, names []string) []album.Path {
+	now := make([]album.Path, len(moves))
 	for i, m := range moves {
-		now[i] = Picture{m.To, names[i]}
+		now[i] = album.Path{Class: m.To, Name: names[i]}
 	}
 	return now
 }
@@ -129,8 +129,8 @@ func (s *Studio) dismiss(w http.ResponseWriter, r *http.Request) (any, error) {
 // meant is what a page knows of the edit that it wants undone, so that it does not take back one that another tab has made since. All of it is optional.
 type meant struct {
 	Title   string
-	Picture *Picture // that the edit has moved, where it was before
-	Test    bool     // that image may only have been marked in the test set
+	Picture *album.Path // that the edit has moved, where it was before
+	Test    bool        // that image may only have been marked in the test set
 }
 
 func (m meant) is(title string, touched map[string]bool) bool {
@@ -148,7 +148,7 @@ func (s *Studio) undo(again bool) route {
 		if err := read(w, r, &m); err != nil && r.ContentLength != 0 {
 			return nil, err
 		}
-		touched, changed := s.project.touched(again), []Picture{}
+		touched, changed := s.project.touched(again), []album.Path{}
 		title, redo := s.project.undoable()
 		if again {
 			title = redo
@@ -159,7 +159,7 @@ func (s *Studio) undo(again bool) route {
 		_, err := undo(w, r)
 		for _, f := range s.album.Listing().Files {
 			if path := filepath.Join(imagesFolder, f.Class, filepath.FromSlash(f.Name)); touched[path] || touched[labelFile(path)] {
-				changed = append(changed, Picture(f.Path))
+				changed = append(changed, f.Path)
 			}
 		}
 		return changed, err

@@ -33,7 +33,7 @@ func window(r *http.Request, total int) (from, to int) {
 
 func (s *Studio) move(w http.ResponseWriter, r *http.Request) (any, error) {
 	var body struct {
-		Pictures []Picture
+		Pictures []album.Path
 		Class    string
 	}
 	if err := read(w, r, &body); err != nil {
@@ -159,7 +159,7 @@ func (s *Studio) receive(_ http.ResponseWriter, r *http.Request) (any, error) {
 }
 
 func (s *Studio) thumbnail(w http.ResponseWriter, r *http.Request) error {
-	file, err := s.project.file(Picture{r.FormValue("class"), r.FormValue("name")})
+	file, err := s.project.file(album.Path{Class: r.FormValue("class"), Name: r.FormValue("name")})
 	if err != nil {
 		return err
 	}

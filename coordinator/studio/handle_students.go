@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"pupil/coordinator/studio/album"
-	"pupil/internal/data/dataset"
 	"pupil/internal/data/heif"
 	"pupil/internal/data/imagefile"
+	"pupil/internal/data/source"
 	"pupil/internal/job"
 	"pupil/internal/net/target"
 )
@@ -122,11 +122,11 @@ func (s *Studio) mistakes(_ http.ResponseWriter, r *http.Request) (any, error) {
 		return nil, err
 	}
 	blind := s.blind()
-	answers = slices.DeleteFunc(answers, func(a Answer) bool { return blind[a.Picture] })
+	answers = slices.DeleteFunc(answers, func(a Answer) bool { return blind[a.Path] })
 	from, to := window(r, len(answers))
 	out := []Mistake{}
 	for _, a := range answers[from:to] {
-		file, err := s.project.file(a.Picture)
+		file, err := s.project.file(a.Path)
 		out = append(out, Mistake{a, err == nil && isThere(file)})
 	}
 	return map[string]any{"total": len(answers), "mistakes": out}, nil
@@ -168,7 +168,7 @@ func (s *Studio) try(_ http.ResponseWriter, r *http.Request) (any, error) {
 	if len(here) == 0 { // an upload is stored after its conversion
 		here = s.album.Find(album.SumOf(data))
 	}
-	if len(here) > 0 && s.blind()[Picture(here[0])] {
+	if len(here) > 0 && s.blind()[here[0]] {
 		return nil, refuse("this image is in the test set; label it there first")
 	}
 	if err := legible(data); err != nil {
@@ -187,7 +187,7 @@ func (s *Studio) try(_ http.ResponseWriter, r *http.Request) (any, error) {
 		return nil, err
 	}
 	if len(answers) == 0 {
-		return nil, refuse("%s", dataset.ErrImage)
+		return nil, refuse("%s", source.ErrImage)
 	}
 	names, err := s.project.names(n)
 	return struct {

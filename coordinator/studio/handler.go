@@ -205,7 +205,7 @@ func (s *Studio) state(http.ResponseWriter, *http.Request) (any, error) {
 	st.Unpacking = slices.Clone(s.unpacking)
 	if s.now != nil {
 		now := *s.now
-		now.Samples = slices.DeleteFunc(slices.Clone(now.Samples), func(a Answer) bool { return blind[a.Picture] })
+		now.Samples = slices.DeleteFunc(slices.Clone(now.Samples), func(a Answer) bool { return blind[a.Path] })
 		st.Training = &now
 	}
 	return st, nil

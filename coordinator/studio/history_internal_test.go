@@ -57,7 +57,7 @@ func TestUndo(t *testing.T) {
 		states := []map[string]string{contents(t, p)}
 		for i := range 12 {
 			class, other := classes[r.IntN(len(classes))], classes[r.IntN(len(classes))]
-			switch some := []Picture{{class, "1.png"}, {class, "2.png"}}; r.IntN(7) { // many fail, wholly or in part
+			switch some := []album.Path{{Class: class, Name: "1.png"}, {Class: class, Name: "2.png"}}; r.IntN(7) { // many fail, wholly or in part
 			case 0:
 				_, _ = p.Move(some, other)
 			case 1:
@@ -97,7 +97,7 @@ func TestUndoAfterOutsideChange(t *testing.T) {
 	for _, name := range []string{"1.png", "2.png"} {
 		testfile.Write(t, p.path(imagesFolder, "rose", name), []byte(name))
 	}
-	if _, err := p.Move([]Picture{{"rose", "1.png"}, {"rose", "2.png"}}, "tulip"); err != nil {
+	if _, err := p.Move([]album.Path{{Class: "rose", Name: "1.png"}, {Class: "rose", Name: "2.png"}}, "tulip"); err != nil {
 		t.Fatal(err)
 	}
 	testfile.Write(t, p.path(imagesFolder, "rose", "2.png"), []byte("new"))

@@ -87,7 +87,7 @@ func (p *Project) merge(e *edit, class, into string) error {
 		return err
 	}
 	for _, name := range names {
-		if _, err := p.moveOne(e, move{Picture{class, name}, into}); err != nil {
+		if _, err := p.moveOne(e, move{album.Path{Class: class, Name: name}, into}); err != nil {
 			return err
 		}
 	}
@@ -113,12 +113,12 @@ func (p *Project) removeClass(e *edit, class string) error {
 
 // move is an image, and the class that it is to have; "": it is taken out.
 type move struct {
-	Picture
+	album.Path
 	To string `json:"to"`
 }
 
 // Move puts images into another class, or for "" takes them out: they are kept among those that were removed. It returns their new names.
-func (p *Project) Move(images []Picture, class string) ([]string, error) {
+func (p *Project) Move(images []album.Path, class string) ([]string, error) {
 	moves := make([]move, len(images))
 	for i, image := range images {
 		moves[i] = move{image, class}
@@ -173,7 +173,7 @@ func titleOf(moves []move) string {
 }
 
 func (p *Project) moveOne(e *edit, m move) (name string, err error) {
-	from, err := p.file(m.Picture)
+	from, err := p.file(m.Path)
 	if err != nil || m.To == m.Class {
 		return m.Name, err
 	}

@@ -76,7 +76,7 @@ func TestAnyName(t *testing.T) {
 		if imageName(name) != name {
 			t.Fatalf("%q gives the name %q, and that %q", typed, name, imageName(name))
 		}
-		if _, err := (&Project{}).file(Picture{"a", name}); err != nil {
+		if _, err := (&Project{}).file(album.Path{Class: "a", Name: name}); err != nil {
 			t.Fatalf("%q: %v", typed, err)
 		}
 	}

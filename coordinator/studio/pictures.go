@@ -22,12 +22,6 @@ type Class struct {
 	Pictures int    `json:"pictures"`
 }
 
-// Picture is one of a class. Its name has slashes where somebody has put folders into that of the class.
-type Picture struct {
-	Class string `json:"class"`
-	Name  string `json:"name"`
-}
-
 // ErrMissing says that there is no such class or image. Test for it with errors.Is.
 var ErrMissing = errors.New("there is no such image")
 
@@ -87,7 +81,7 @@ func (p *Project) folder(class string) (string, error) {
 }
 
 // file is that of an image.
-func (p *Project) file(image Picture) (string, error) {
+func (p *Project) file(image album.Path) (string, error) {
 	folder, err := p.folder(image.Class)
 	if err != nil {
 		return "", err

@@ -22,6 +22,7 @@ import (
 	"pupil/internal/data/source"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
+	"pupil/internal/task"
 )
 
 // prepare makes the job, as pupil init does. It works on links to the images, so that the user can continue labelling.
@@ -64,7 +65,7 @@ func (s *Studio) prepare(ctx context.Context, there *remote.Client, number int, 
 		if err := planOnCluster(ctx, there, &c); err != nil {
 			return err
 		}
-		w.Run = s.config.Cluster.newRun()
+		w.Run = remote.RunName("studio")
 	}
 	if w.Made, err = s.makeJob(ctx, c, w); err != nil {
 		return errors.New(strings.ReplaceAll(err.Error(), linked, p.path(imagesFolder)))
@@ -82,7 +83,7 @@ func (p *Project) checkOverrides(w request) error {
 	if err != nil || readJSON(p.training(number, requestFile), &old) != nil || old.Known != w.Known {
 		return err
 	}
-	_, err = job.LoadWith(p.training(number, jobFolder, plan.File), w.Overrides)
+	_, err = job.Load(p.training(number, jobFolder, plan.File), w.Overrides)
 	if faulty, ok := errors.AsType[*job.Error](err); ok {
 		for _, f := range faulty.Faults {
 			if slices.ContainsFunc(w.Overrides, func(o string) bool { return strings.HasPrefix(o, f.Key+"=") }) {
@@ -207,7 +208,7 @@ var stages = map[string]string{
 }
 
 // meter shows on the page what the training does now.
-func (s *Studio) meter(what, unit string) plan.Progress {
+func (s *Studio) meter(what, unit string) task.Progress {
 	verb, _, _ := strings.Cut(what, " ")
 	s.change(func(t *Training) { t.Doing, t.Done, t.Total, t.Unit = cmp.Or(stages[verb], what), 0, 0, unit })
 	return progress{s}

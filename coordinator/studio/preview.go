@@ -14,7 +14,7 @@ import (
 	"pupil/coordinator/studio/album"
 	"pupil/internal/base/sleep"
 	"pupil/internal/base/subset"
-	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
 	"pupil/internal/data/target"
 	"pupil/internal/job"
 	"pupil/storage"
@@ -54,7 +54,7 @@ func (s *Studio) preview(ctx context.Context, number int, run storage.Bucket) {
 	s.change(func(t *Training) {
 		t.Measure, t.Accuracies = w.measure, append([]Point{}, curve...)
 		for _, m := range subset.Spread(w.images, mostShown) {
-			t.Samples = append(slices.Clip(t.Samples), Answer{Picture: Picture(m.Path)})
+			t.Samples = append(slices.Clip(t.Samples), Answer{Path: m.Path})
 		}
 	})
 	for last := -1; len(w.images) > 0 && sleep.For(ctx, often) == nil; {
@@ -108,7 +108,7 @@ func (s *Studio) soFar(ctx context.Context, number int, run storage.Bucket, step
 	said, err := classify(ctx, folder, question{folder: linked, top: 1, threads: 1})
 	answers, right := make([]Answer, len(w.images)), 0.0
 	for i, m := range w.images {
-		answers[i].Picture = Picture(m.Path)
+		answers[i].Path = m.Path
 	}
 	for _, a := range names.rename(said) {
 		stem, _, _ := strings.Cut(filepath.Base(a.Name), ".")
@@ -173,7 +173,7 @@ func (s *Studio) watchClasses(ctx context.Context, number int, used map[album.Su
 	linked := s.project.training(number, watchedFolder)
 	_ = os.RemoveAll(linked) // left by a program that was killed; what stays makes a link fail
 	for _, t := range subset.Spread(tiles, mostScored) {
-		file, err := s.project.file(Picture(t.Path))
+		file, err := s.project.file(t.Path)
 		if err == nil && isThere(file) && linkOrCopy(file, filepath.Join(linked, strconv.Itoa(len(w.images))+filepath.Ext(file))) == nil {
 			w.images, w.labels = append(w.images, annotated{File: album.File{Path: t.Path}}), append(w.labels, t.Guess)
 		}
@@ -183,7 +183,7 @@ func (s *Studio) watchClasses(ctx context.Context, number int, used map[album.Su
 
 // heldOut returns some of the images that a job has held out, of all classes.
 func (p *Project) heldOut(ctx context.Context, number int) (tiles []album.Tile) {
-	test, err := openPacked(ctx, p.training(number, jobFolder, source.SplitTest))
+	test, err := openPacked(ctx, p.training(number, jobFolder, splitname.Test))
 	if err != nil {
 		return nil
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/coordinator/studio/album"
 	"pupil/internal/tools/testfile"
 )
 
@@ -128,7 +129,7 @@ func TestClasses(t *testing.T) {
 		t.Errorf("%q, %v", name, err)
 	}
 	want(Class{"Rose∕red", 2}, Class{"tulip", 1})
-	if names, err := p.Move([]Picture{{"Rose∕red", "a.png"}}, "tulip"); err != nil || !slices.Equal(names, []string{"a-2.png"}) {
+	if names, err := p.Move([]album.Path{{Class: "Rose∕red", Name: "a.png"}}, "tulip"); err != nil || !slices.Equal(names, []string{"a-2.png"}) {
 		t.Errorf("%q, %v", names, err)
 	}
 	want(Class{"Rose∕red", 1}, Class{"tulip", 2})
@@ -136,7 +137,7 @@ func TestClasses(t *testing.T) {
 		t.Error(err)
 	}
 	want(Class{"tulip", 3})
-	if _, err := p.Move([]Picture{{"tulip", "a.png"}}, ""); err != nil {
+	if _, err := p.Move([]album.Path{{Class: "tulip", Name: "a.png"}}, ""); err != nil {
 		t.Error(err)
 	}
 	if err := p.RemoveClass("tulip"); err != nil {
@@ -151,7 +152,7 @@ func TestClasses(t *testing.T) {
 			t.Errorf("the images of %q: %v", class, err)
 		}
 	}
-	if _, err := p.file(Picture{"tulip", "../../studio.json"}); !errors.Is(err, ErrMissing) {
+	if _, err := p.file(album.Path{Class: "tulip", Name: "../../studio.json"}); !errors.Is(err, ErrMissing) {
 		t.Errorf("a file elsewhere: %v", err)
 	}
 }

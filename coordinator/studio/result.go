@@ -13,8 +13,9 @@ import (
 
 	"pupil/coordinator/plan"
 	"pupil/coordinator/plan/recipe"
-	"pupil/coordinator/run/local"
-	"pupil/internal/data/source"
+	"pupil/coordinator/studio/album"
+	"pupil/internal/data/splitname"
+	"pupil/internal/evaluate"
 	"pupil/internal/job/refit"
 	"pupil/internal/job/wire"
 	"pupil/internal/model"
@@ -23,14 +24,11 @@ import (
 	"pupil/internal/task/prelabel"
 )
 
-// Guess is a class with its probability.
-type Guess = classes.Guess
-
 // Answer is what a student says to an image.
 type Answer struct {
-	Picture
-	Guesses []Guess `json:"guesses"`        // the most probable first
-	None    bool    `json:"none,omitempty"` // it perhaps shows none of the classes
+	album.Path
+	Guesses []classes.Guess `json:"guesses"`        // the most probable first
+	None    bool            `json:"none,omitempty"` // it perhaps shows none of the classes
 
 	AnsweredBy string `json:"answered_by,omitempty"` // of a cascade
 
@@ -90,10 +88,10 @@ func (s *Studio) evaluate(ctx context.Context, number int, w request) error {
 	if !isThere(student) {
 		student = p.training(number, runFolder, wire.StudentFolder)
 	}
-	for _, of := range []struct{ split, file string }{{source.SplitTrain, suspectsFile}, {source.SplitTest, answersFile}} { // with the last one it is finished
+	for _, of := range []struct{ split, file string }{{splitname.Train, suspectsFile}, {splitname.Test, answersFile}} { // with the last one it is finished
 		packed := p.training(number, jobFolder, of.split)
 		answers := []Answer{}
-		if isThere(packed) && !p.located.Load() && (of.split == source.SplitTest || w.Made.Teacher == "") {
+		if isThere(packed) && !p.located.Load() && (of.split == splitname.Test || w.Made.Teacher == "") {
 			var err error
 			if answers, err = classify(ctx, student, question{top: 3, folder: packed, labelled: true}); err != nil {
 				return err
@@ -146,7 +144,7 @@ func wrong(answers []Answer) []Answer {
 
 // Result is that of a finished training.
 func (p *Project) Result(number int) (*Result, error) {
-	var summary local.Summary
+	var summary evaluate.Summary
 	if err := readJSON(p.training(number, runFolder, wire.SummaryName), &summary); err != nil {
 		return nil, err
 	}

@@ -8,7 +8,7 @@ import (
 
 	"pupil/coordinator/studio/album"
 	"pupil/internal/data/dataset"
-	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
 )
 
 // snapshot records the project's images when a training began.
@@ -23,8 +23,8 @@ func (p *Project) snapshot(ctx context.Context, number int) (snapshot, error) {
 	if err := readJSON(p.training(number, snapshotFile), &s); !errors.Is(err, fs.ErrNotExist) {
 		return s, err
 	}
-	for _, split := range []string{source.SplitTrain, source.SplitTest} {
-		if folder := p.training(number, jobFolder, split); split == source.SplitTrain || isFolder(folder) {
+	for _, split := range []string{splitname.Train, splitname.Test} {
+		if folder := p.training(number, jobFolder, split); split == splitname.Train || isFolder(folder) {
 			if err := s.addPacked(ctx, folder); err != nil {
 				return s, err
 			}

@@ -47,17 +47,17 @@ func (s *Studio) testImages(ctx context.Context) ([]album.TestImage, error) {
 }
 
 // blind returns the test images that wait for a label. No prediction may be shown for them.
-func (s *Studio) blind() map[Picture]bool {
-	waiting := map[Picture]bool{}
+func (s *Studio) blind() map[album.Path]bool {
+	waiting := map[album.Path]bool{}
 	if s.project.located.Load() {
 		for _, m := range s.annotations.Load().where(func(m annotated) bool { return m.waiting }) {
-			waiting[Picture(m.Path)] = true
+			waiting[m.Path] = true
 		}
 		return waiting
 	}
 	for _, m := range s.album.TestImages() {
 		for _, f := range m.Files {
-			waiting[Picture(f.Path)] = m.Label == ""
+			waiting[f.Path] = m.Label == ""
 		}
 	}
 	return waiting
@@ -77,7 +77,7 @@ func (p *Project) markEarlierLabels() error {
 func (s *Studio) hasLabel(sum album.Sum) bool {
 	a := s.annotations.Load()
 	return slices.ContainsFunc(s.album.Find(sum), func(path album.Path) bool {
-		if at, located := a.at[Picture(path)]; located {
+		if at, located := a.at[path]; located {
 			return a.images[at].boxes != nil
 		}
 		return !album.IsUnsorted(path.Class) && !s.project.located.Load()
@@ -87,7 +87,7 @@ func (s *Studio) hasLabel(sum album.Sum) bool {
 // drawing is a request for test images.
 type drawing struct {
 	Count  int
-	Drafts []Picture // that the user has begun to annotate
+	Drafts []album.Path // that the user has begun to annotate
 }
 
 // UnmarshalJSON also takes the count alone.
@@ -143,7 +143,7 @@ func (s *Studio) labelTest(w http.ResponseWriter, r *http.Request) (any, error) 
 		if to, given := labels[m.Sum]; given {
 			sums = append(sums, m.Sum)
 			for _, f := range m.Files {
-				moves = append(moves, move{Picture(f.Path), to})
+				moves = append(moves, move{f.Path, to})
 			}
 		}
 	}

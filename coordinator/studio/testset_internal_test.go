@@ -17,6 +17,7 @@ import (
 	"pupil/internal/data/assisted"
 	"pupil/internal/data/target"
 	"pupil/internal/ops/freeport"
+	"pupil/internal/task/classes"
 	"pupil/internal/tools/testdisk"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testscene"
@@ -35,11 +36,11 @@ func fill(t *testing.T, s *Studio, class string, from, to int) {
 }
 
 // trainConstant gathers the images of a training, and stores the results of a student that answers its first class to everything.
-func trainConstant(t *testing.T, s *Studio, number, from int, classes ...string) {
+func trainConstant(t *testing.T, s *Studio, number, from int, names ...string) {
 	t.Helper()
-	w, said := request{From: from, Made: &plan.Result{Classes: classes}}, map[album.Sum]Guess{}
+	w, said := request{From: from, Made: &plan.Result{Classes: names}}, map[album.Sum]classes.Guess{}
 	for n := range 200 {
-		said[album.SumOf(drawn(t, n))] = Guess{classes[0], 1}
+		said[album.SumOf(drawn(t, n))] = classes.Guess{Class: names[0], Probability: 1}
 	}
 	for name, v := range map[string]any{requestFile: w, predictionsFile: said, answersFile: []Answer{}, "run/summary.json": nil, "job/job.yaml": map[string]string{"name": "x"}} {
 		testfile.Write(t, s.project.training(number, name), testfile.Marshal(t, v))
@@ -100,7 +101,7 @@ func TestDrawLeavesWork(t *testing.T) {
 	var accepted []labelling
 	var untouched []string
 	for n := range 36 {
-		p := Picture{boxedFolder, fmt.Sprint(n, ".png")}
+		p := album.Path{Class: boxedFolder, Name: fmt.Sprint(n, ".png")}
 		switch files["images/"+p.Name] = n; {
 		case n < 3:
 			files["images/"+labelFile(p.Name)] = "0" + box
@@ -150,7 +151,7 @@ func TestChangedTestSet(t *testing.T) {
 	counts = append(counts, changed())
 	images := s.album.TestImages()
 	tulip := images[slices.IndexFunc(images, func(m album.TestImage) bool { return m.Label == "tulipa" })]
-	post(t, s, "/label", []move{{Picture(tulip.Files[0].Path), "rose"}})
+	post(t, s, "/label", []move{{tulip.Files[0].Path, "rose"}})
 	counts = append(counts, changed())
 	post(t, s, "/undo", nil)
 	if counts = append(counts, changed()); !slices.Equal(counts, []int{0, 0, 1, 0}) {
@@ -183,7 +184,7 @@ func TestScores(t *testing.T) {
 	trainConstant(t, s, 1, 0, "rose", "tulip")
 	roses := draw(t, s, 20)["rose"]
 	post(t, s, "/classes/rename", naming{Class: "rose", Name: "rosa"})
-	post(t, s, "/label", []move{{Picture(s.album.Pool().Files[0].Path), "tulip"}})
+	post(t, s, "/label", []move{{s.album.Pool().Files[0].Path, "tulip"}})
 	fill(t, s, "aster", 100, 158)
 	if got := s.news(1); !reflect.DeepEqual(got, &album.News{Images: 58, Labels: 1, Classes: []string{"aster"}}) {
 		t.Errorf("the news are %+v", got)
@@ -235,7 +236,7 @@ func TestLabelsBesideGuessesAreRecorded(t *testing.T) {
 	fill(t, s, album.Unsorted, 0, 3)
 	var moves []guessedMove
 	for n, guess := range []string{"", "rose", "tulip"} {
-		moves = append(moves, guessedMove{move{Picture{album.Unsorted, fmt.Sprint(n, ".png")}, "rose"}, &guess})
+		moves = append(moves, guessedMove{move{album.Path{Class: album.Unsorted, Name: fmt.Sprint(n, ".png")}, "rose"}, &guess})
 	}
 	post(t, s, "/label", moves)
 	want := assisted.Record{album.SumOf(drawn(t, 1)).String(): assisted.Accepted, album.SumOf(drawn(t, 2)).String(): assisted.Corrected}

@@ -157,7 +157,7 @@ func scoreBoxes(images []annotated, predictions []task.Prediction, n names) (*bo
 			return nil, err
 		}
 		out.answers = append(out.answers, Answer{
-			Picture: Picture(m.Path), Boxes: prelabel.BoxesOf(predictions[i]), Truth: prelabel.Given(m.boxes), Right: grade.Right, Grade: grade.Answer,
+			Path: m.Path, Boxes: prelabel.BoxesOf(predictions[i]), Truth: prelabel.Given(m.boxes), Right: grade.Right, Grade: grade.Answer,
 		})
 	}
 	n.rename(out.answers)

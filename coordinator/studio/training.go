@@ -217,7 +217,7 @@ func (s *Studio) execute(ctx context.Context, number int, stop <-chan struct{}) 
 		}
 	}
 	file := p.training(number, jobFolder, plan.File)
-	spec, err := job.LoadWith(file, w.Overrides)
+	spec, err := job.Load(file, w.Overrides)
 	if err != nil {
 		return err
 	}

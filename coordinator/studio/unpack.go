@@ -16,6 +16,7 @@ import (
 	"pupil/internal/base/system"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
 	"pupil/internal/data/target"
 	"pupil/internal/task/prelabel"
 	"pupil/internal/task/tasks"
@@ -118,19 +119,19 @@ func (p *Project) unpack(ctx context.Context, folder string, report func(Unpacki
 }
 
 func (p *Project) takeOut(ctx context.Context, archive string, u Upload, now *Unpacking, report func(Unpacking)) (err error) {
-	options := dataset.SourceOptions{Loose: u.Unsorted}
+	options := source.Options{Loose: u.Unsorted}
 	if u.Class != "" { // the user has said what all of them are
 		options.Labels = source.None
 	}
 	parts, err := dataset.OpenParts(ctx, archive, options)
 	if errors.Is(err, source.ErrNotClasses) && u.Unsorted { // the page has no flag to say what they are
 		now.Notes = append(now.Notes, "its folders do not look like classes, so its images are unsorted")
-		parts, err = dataset.OpenParts(ctx, archive, dataset.SourceOptions{Labels: source.None})
+		parts, err = dataset.OpenParts(ctx, archive, source.Options{Labels: source.None})
 	}
 	if other, ok := errors.AsType[*target.OtherError](err); ok && other.Task != taskBoxes {
 		return otherTask(other.Task)
 	} else if ok {
-		parts, err = prelabel.Task.Read(ctx, archive, dataset.SourceOptions{})
+		parts, err = prelabel.Task.Read(ctx, archive, source.Options{})
 	}
 	if err != nil {
 		return err
@@ -196,11 +197,11 @@ func (p *Project) takePart(ctx context.Context, s *dataset.Source, folder string
 			now.Added++
 		}
 		if err == nil && m.Target != "" && p.located.Load() {
-			if err = p.takeBoxes(s, m, p.path(imagesFolder, boxedFolder, name)); err == nil && s.Split == source.SplitTest {
+			if err = p.takeBoxes(s, m, p.path(imagesFolder, boxedFolder, name)); err == nil && s.Split == splitname.Test {
 				test = append(test, sum)
 			}
 		}
-		if errors.Is(err, ErrNotTaken) || errors.Is(err, dataset.ErrImage) || errors.Is(err, errKept) {
+		if errors.Is(err, ErrNotTaken) || errors.Is(err, source.ErrImage) || errors.Is(err, errKept) {
 			leave(m.Origin, err.Error())
 		} else if err != nil {
 			return err

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"pupil/coordinator/plan"
+	"pupil/internal/base/usage"
 	"pupil/internal/job"
 )
 
@@ -26,7 +27,7 @@ func (s *Studio) makeJob(ctx context.Context, c plan.Config, w *request) (*plan.
 	}
 	if update != nil && (located || byNames == (c.Classes != nil)) {
 		made, err := plan.Make(ctx, short)
-		if !errors.Is(err, plan.ErrUsage) {
+		if !errors.Is(err, usage.Err) {
 			return made, err
 		}
 		s.config.Logger.Info("make an update", "err", err)
@@ -41,7 +42,7 @@ func (s *Studio) makeJob(ctx context.Context, c plan.Config, w *request) (*plan.
 // updateOf returns nil if a student's job is lost. It also reports whether that job's teacher read the classes' names.
 func (p *Project) updateOf(number int) (u *plan.Update, byNames bool) {
 	var old request
-	spec, err := job.LoadWith(p.training(number, jobFolder, plan.File), nil)
+	spec, err := job.Load(p.training(number, jobFolder, plan.File), nil)
 	if err != nil || readJSON(p.training(number, requestFile), &old) != nil {
 		return nil, false
 	}

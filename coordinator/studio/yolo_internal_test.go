@@ -68,7 +68,7 @@ func TestEditsOfBoxesAreUndone(t *testing.T) {
 		},
 		{ // the first image has changed since its page saw it
 			"/boxes/accept",
-			[]labelling{{Picture{boxedFolder, "a.png"}, "old", []target.Box{}}, {Picture{boxedFolder, "b.png"}, versionOf("1" + box + "0" + box), []target.Box{
+			[]labelling{{album.Path{Class: boxedFolder, Name: "a.png"}, "old", []target.Box{}}, {album.Path{Class: boxedFolder, Name: "b.png"}, versionOf("1" + box + "0" + box), []target.Box{
 				{Class: "cat", Box: target.Rect{0, 0, 1, 1}}, {Class: "dog", Box: target.Rect{0, 0, 1, 1}},
 			}}},
 			"a.png: cat fox, b.png: cat dog, c.png: dog",
@@ -76,7 +76,7 @@ func TestEditsOfBoxesAreUndone(t *testing.T) {
 		{"/classes/rename", naming{Class: "dog", Name: "wolf"}, "a.png: cat fox, b.png: cat wolf, c.png: wolf"},
 		{"/classes/remove", naming{Class: "cat"}, "a.png: fox, b.png: wolf, c.png: wolf"},
 		{"/classes/rename", naming{Class: "fox", Name: "Wolf", Merge: true}, "a.png: wolf, b.png: wolf, c.png: wolf"},
-		{"/label", []move{{Picture{boxedFolder, "a.png"}, ""}}, "b.png: wolf, c.png: wolf"},
+		{"/label", []move{{album.Path{Class: boxedFolder, Name: "a.png"}, ""}}, "b.png: wolf, c.png: wolf"},
 	}
 	for _, e := range edits {
 		post(t, s, e.path, e.body)

@@ -163,11 +163,7 @@ func Detail(leader string, st control.Status, name string) *api.Detail {
 	for _, v := range Status(leader, st).Runs {
 		if v.Run == name {
 			r := st.State.Run(name)
-			d := &api.Detail{Run: v, Spec: r.Spec, Spans: []api.Span{}, Timeline: r.Timeline.Until(time.Now())}
-			for _, s := range r.Spans {
-				d.Spans = append(d.Spans, api.Span(s))
-			}
-			return d
+			return &api.Detail{Run: v, Spec: r.Spec, Spans: append([]cluster.Span{}, r.Spans...), Timeline: r.Timeline.Until(time.Now())}
 		}
 	}
 	return nil

@@ -36,7 +36,7 @@ func TestRunLeavesSites(t *testing.T) {
 	}
 	j, folder := teststudent.JobIn(t, root, false)
 	j.Spec.Dataset.Sites = "orchard"
-	if _, err := evaluate.EvaluateRun(t.Context(), j, folder, evaluate.EvaluateConfig{Threads: 1, Run: mem.New()}); err != nil {
+	if _, err := evaluate.Evaluate(t.Context(), j, folder, evaluate.Config{Threads: 1, Run: mem.New()}); err != nil {
 		t.Fatal(err)
 	}
 	m, err := model.Load(t.Context(), folder)

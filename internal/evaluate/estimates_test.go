@@ -53,7 +53,7 @@ func TestOwnTeacherIsMeasured(t *testing.T) {
 		testfile.Write(t, file, fmt.Appendf(nil, "name: clothes\ndataset: {train: train, test: test}\n"+
 			"student: {architecture: plain8, width: 0.125, size: 28, channels: 1}\nteacher: {model: '%s/fashion-teacher', head: {%s}}\n"+
 			"loss: [{name: cross_entropy, label_prior: true}, {name: %s}]\nbatch: 16\nlanes: 2\nsteps: 1\n", examples, head, term))
-		spec, err := job.LoadWith(file, []string{"evaluate.brief=true"})
+		spec, err := job.Load(file, []string{"evaluate.brief=true"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -65,7 +65,7 @@ func TestOwnTeacherIsMeasured(t *testing.T) {
 		if err := nn.SaveFolder(t.Context(), folder, j.Student, j.Student.NewState(), j.StudentConfig, nil); err != nil {
 			t.Fatal(err)
 		}
-		r, err := evaluate.Evaluate(t.Context(), j, folder, 1)
+		r, err := evaluate.Evaluate(t.Context(), j, folder, evaluate.Config{Threads: 1})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -92,7 +92,7 @@ func TestAgreementOnUnlabelledImages(t *testing.T) {
 	file := filepath.Join(root, "job.yaml")
 	testfile.Write(t, file, []byte("name: fruit\ndataset: {train: train, test: held}\nstudent: {architecture: resnet10_cifar, width: 0.25, size: 28}\n"+
 		"teacher: {model: '"+teacher+"', head: {fit: true}}\nloss: [{name: kl, features: logits}]\nbatch: 16\nlanes: 2\nsteps: 1\n"))
-	spec, err := job.LoadWith(file, nil)
+	spec, err := job.Load(file, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -104,7 +104,7 @@ func TestAgreementOnUnlabelledImages(t *testing.T) {
 	if err := nn.SaveFolder(t.Context(), folder, j.Student, j.Student.NewState(), j.StudentConfig, nil); err != nil {
 		t.Fatal(err)
 	}
-	r, err := evaluate.EvaluateRun(t.Context(), j, folder, evaluate.EvaluateConfig{Threads: 1, Run: mem.New()})
+	r, err := evaluate.Evaluate(t.Context(), j, folder, evaluate.Config{Threads: 1, Run: mem.New()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/exemplar"
 	"pupil/internal/data/images"
-	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
 	"pupil/internal/job"
 	"pupil/internal/job/learned"
 	"pupil/internal/job/setup"
@@ -47,7 +47,7 @@ type Report struct {
 
 	Classifier *wire.Classifier `json:"classifier,omitempty"` // nil: the images have no classes
 	Verdict    *wire.Verdict    `json:"verdict,omitempty"`    // likewise
-	Costs      *wire.Costs      `json:"costs,omitempty"`      // only with EvaluateConfig.Run
+	Costs      *wire.Costs      `json:"costs,omitempty"`      // only with Config.Run
 	Neighbours *wire.Neighbours `json:"neighbours,omitempty"` // only for a student that has a teacher and no logits
 	People     *wire.People     `json:"people,omitempty"`     // only for a student for faces whose test split names people
 	Fidelity   *wire.Fidelity   `json:"fidelity,omitempty"`   // only with student.replaces
@@ -55,7 +55,7 @@ type Report struct {
 	Sites task.Sites `json:"sites,omitempty"` // of a job with dataset.sites; all other figures are then from home
 
 	Comparison *comparison.Table `json:"comparison,omitempty"` // with the student that the job continues
-	Choice     *wire.Choice      `json:"choice,omitempty"`     // only with EvaluateConfig.Run: if the job has evaluate.best, or its teacher is clearly ahead
+	Choice     *wire.Choice      `json:"choice,omitempty"`     // only with Config.Run: if the job has evaluate.best, or its teacher is clearly ahead
 }
 
 // Accuracies are those of a job's networks; nil: not measured.
@@ -65,11 +65,11 @@ type Accuracies struct {
 	Student   *float64 `json:"student"`
 }
 
-// EvaluateConfig says how a run is evaluated.
-type EvaluateConfig struct {
+// Config says how a run is evaluated.
+type Config struct {
 	Threads  int
-	Cache    *featurecache.Cache  // see Model.Cache
-	Progress *func(status string) // is told what the evaluation is doing, after each batch of images; may be nil. A pointer keeps configs comparable
+	Cache    *featurecache.Cache // see Model.Cache
+	Progress func(status string) // is told what the evaluation is doing, after each batch of images; may be nil
 
 	// Run gets what a finished run leaves for its user and does not have yet: a classifier next to the student, and the sheet of the
 	// worst mistakes. nil: nothing is written.
@@ -84,13 +84,8 @@ type EvaluateConfig struct {
 }
 
 // Evaluate measures the teacher, the untrained and the trained student of a job on its held-out images. folder holds the
-// trained student.
-func Evaluate(ctx context.Context, j *setup.Job, folder storage.Bucket, threads int) (*Report, error) {
-	return EvaluateRun(ctx, j, folder, EvaluateConfig{Threads: threads})
-}
-
-// EvaluateRun is Evaluate, and can also leave in the run what its user needs.
-func EvaluateRun(ctx context.Context, j *setup.Job, folder storage.Bucket, c EvaluateConfig) (*Report, error) {
+// trained student. With Config.Run, it also leaves in the run what its user needs.
+func Evaluate(ctx context.Context, j *setup.Job, folder storage.Bucket, c Config) (*Report, error) {
 	e, err := newEvaluation(ctx, j, c)
 	if err != nil {
 		return nil, err
@@ -98,7 +93,7 @@ func EvaluateRun(ctx context.Context, j *setup.Job, folder storage.Bucket, c Eva
 	var keeping errgroup.Group // beside the evaluation, much of which has work for one core only
 	if each := j.Spec.Evaluate.Exemplars; c.Run != nil {
 		keeping.Go(func() error {
-			return errors.Join(exemplar.Keep(ctx, c.Run, source.SplitTest, e.test, each), exemplar.Keep(ctx, c.Run, source.SplitTrain, j.Data, each))
+			return errors.Join(exemplar.Keep(ctx, c.Run, splitname.Test, e.test, each), exemplar.Keep(ctx, c.Run, splitname.Train, j.Data, each))
 		})
 	}
 	r, err := e.measureAll(ctx, folder)
@@ -274,7 +269,7 @@ func (e *evaluation) baselines(ctx context.Context, r *Report) error {
 }
 
 type evaluation struct {
-	EvaluateConfig
+	Config
 
 	job     *setup.Job
 	plan    job.EvaluationPlan
@@ -314,8 +309,8 @@ type evaluation struct {
 	taught             bool         // the teacher's is that of its logits
 }
 
-func newEvaluation(ctx context.Context, j *setup.Job, c EvaluateConfig) (e *evaluation, err error) {
-	e = &evaluation{EvaluateConfig: c, job: j, classes: j.Data.Manifest().Classes, heldFeatures: map[*dataset.Dataset]model.Features{}}
+func newEvaluation(ctx context.Context, j *setup.Job, c Config) (e *evaluation, err error) {
+	e = &evaluation{Config: c, job: j, classes: j.Data.Manifest().Classes, heldFeatures: map[*dataset.Dataset]model.Features{}}
 	e.plan = j.Spec.Evaluate.Plan(len(e.classes))
 	if e.validation, err = j.OpenValidation(ctx); err != nil {
 		return nil, err
@@ -344,7 +339,7 @@ func (e *evaluation) stream(ctx context.Context, m *model.Model) model.StreamCon
 // report shows what is being done with the network that is measured.
 func (e *evaluation) report(format string, args ...any) {
 	if e.Progress != nil {
-		(*e.Progress)("evaluating " + e.network + ": " + fmt.Sprintf(format, args...))
+		e.Progress("evaluating " + e.network + ": " + fmt.Sprintf(format, args...))
 	}
 }
 

@@ -25,14 +25,14 @@ func TestBaselinesAreFair(t *testing.T) {
 		t.Fatal(err)
 	}
 	j.Teacher, j.TeacherState, j.TeacherConfig = m.Network, m.State, m.Config
-	r, err := evaluate.Evaluate(t.Context(), j, folder, 2)
+	r, err := evaluate.Evaluate(t.Context(), j, folder, evaluate.Config{Threads: 2})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if c := r.Classifier; *c.Teacher != *c.Accuracy || *c.Untrained != *c.Accuracy || *r.Probe.Teacher >= *c.Accuracy {
 		t.Errorf("student %v, untrained %v, teacher %v, whose probe should be worse: %v", *c.Accuracy, *c.Untrained, *c.Teacher, *r.Probe.Teacher)
 	}
-	brief, err := evaluate.EvaluateRun(t.Context(), j, folder, evaluate.EvaluateConfig{Threads: 2, Brief: true})
+	brief, err := evaluate.Evaluate(t.Context(), j, folder, evaluate.Config{Threads: 2, Brief: true})
 	if err != nil || !reflect.DeepEqual(brief.Verdict, r.Verdict) || !reflect.DeepEqual(brief.KNN, r.KNN) || brief.Probe.Untrained != nil {
 		t.Errorf("brief: %+v, %v", brief, err)
 	}
@@ -42,7 +42,7 @@ func TestBaselinesAreFair(t *testing.T) {
 func TestEvaluateOnTraining(t *testing.T) {
 	j, folder := teststudent.FruitJob(t, false)
 	j.Spec.Dataset.Test = j.Spec.Dataset.Train
-	r, err := evaluate.EvaluateRun(t.Context(), j, folder, evaluate.EvaluateConfig{Run: mem.New()})
+	r, err := evaluate.Evaluate(t.Context(), j, folder, evaluate.Config{Run: mem.New()})
 	if err != nil || r.Classifier.Accuracy != nil || r.Verdict.State != wire.StateUnknown || r.Verdict.KnownImages != 32 {
 		t.Fatalf("classifier %+v, verdict %+v, %v", r.Classifier, r.Verdict, err)
 	}

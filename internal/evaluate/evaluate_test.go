@@ -25,7 +25,7 @@ func TestEvaluateLeavesOutWhatAncestorsLearned(t *testing.T) {
 		t.Fatal(err)
 	}
 	j.Spec.Evaluate.Baselines = false
-	r, err := evaluate.EvaluateRun(t.Context(), j, folder, evaluate.EvaluateConfig{Threads: 2})
+	r, err := evaluate.Evaluate(t.Context(), j, folder, evaluate.Config{Threads: 2})
 	if err != nil || r.Verdict.KnownImages != 2 || r.Classifier.Images != 18 || *r.Classifier.Accuracy != 1 || *r.KNN.Student != 1 {
 		t.Errorf("%+v, %v", r, err)
 	}
@@ -35,7 +35,7 @@ func TestEvaluateLeavesOutWhatAncestorsLearned(t *testing.T) {
 func TestEvaluateByName(t *testing.T) {
 	j, folder := teststudent.FruitJob(t, true)
 	run := mem.New()
-	r, err := evaluate.EvaluateRun(t.Context(), j, folder, evaluate.EvaluateConfig{Threads: 2, Run: run, Place: "runs/one"})
+	r, err := evaluate.Evaluate(t.Context(), j, folder, evaluate.Config{Threads: 2, Run: run, Place: "runs/one"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +66,7 @@ func TestEvaluateByName(t *testing.T) {
 		t.Fatalf("head %+v, %v", h, err)
 	}
 	j.Spec.Evaluate.Quick = true // its samples are larger than these sets
-	again, err := evaluate.EvaluateRun(t.Context(), j, folder, evaluate.EvaluateConfig{Run: run, Place: "s3://bucket/run?region=a"})
+	again, err := evaluate.Evaluate(t.Context(), j, folder, evaluate.Config{Run: run, Place: "s3://bucket/run?region=a"})
 	if err != nil || *again.Classifier.Accuracy != *c.Accuracy || *again.Classifier.Training != 1 || again.Classifier.PeerImages != 0 ||
 		*again.Probe.Untrained != *r.Probe.Untrained || again.Verdict.Mistakes != "s3://bucket/run/mistakes.png?region=a" {
 		t.Errorf("again: %+v, %v", again.Classifier, err)
@@ -76,7 +76,7 @@ func TestEvaluateByName(t *testing.T) {
 // Without held-out images there is a classifier, too, and no promise.
 func TestEvaluateWithoutTest(t *testing.T) {
 	j, folder := teststudent.FruitJob(t, false)
-	r, err := evaluate.EvaluateRun(t.Context(), j, folder, evaluate.EvaluateConfig{Run: mem.New()})
+	r, err := evaluate.Evaluate(t.Context(), j, folder, evaluate.Config{Run: mem.New()})
 	if err != nil || r.Classifier == nil || r.Classifier.Accuracy != nil || r.Verdict.State != wire.StateUnknown {
 		t.Fatalf("%+v, %v", r, err)
 	}

@@ -30,7 +30,7 @@ func TestNewAndLearnedSeriesAreScoredApart(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, err := evaluate.EvaluateRun(t.Context(), j, model, evaluate.EvaluateConfig{Threads: 2})
+		r, err := evaluate.Evaluate(t.Context(), j, model, evaluate.Config{Threads: 2})
 		if err != nil {
 			t.Fatal(err)
 		}

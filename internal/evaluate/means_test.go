@@ -58,8 +58,8 @@ func TestEvaluateManyClasses(t *testing.T) {
 	j, trained := teststudent.JobIn(t, folder, true)
 	j.Spec.Evaluate.Quick = true
 	var progress []string
-	c := evaluate.EvaluateConfig{Threads: 2, Progress: new(func(status string) { progress = append(progress, status) })}
-	r, err := evaluate.EvaluateRun(t.Context(), j, trained, c)
+	c := evaluate.Config{Threads: 2, Progress: func(status string) { progress = append(progress, status) }}
+	r, err := evaluate.Evaluate(t.Context(), j, trained, c)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +71,7 @@ func TestEvaluateManyClasses(t *testing.T) {
 	}
 
 	j.Spec.Evaluate.Bank = 100
-	if r, err = evaluate.EvaluateRun(t.Context(), j, trained, c); err != nil {
+	if r, err = evaluate.Evaluate(t.Context(), j, trained, c); err != nil {
 		t.Fatal(err)
 	}
 	if *r.Classifier.Accuracy != 1 || r.Classifier.Untrained != nil || r.KNN.Untrained != nil || !strings.Contains(r.Verdict.Text(), "was not measured") {

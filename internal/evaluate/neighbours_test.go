@@ -35,7 +35,7 @@ func TestNeighbours(t *testing.T) {
 			teststudent.Pack(t, filepath.Join(folder, "train"), c.classes, teststudent.Series(0, c.each, fruits...)...)
 			teststudent.Pack(t, filepath.Join(folder, "test"), c.classes, teststudent.Series(100, 4, fruits...)...)
 			j, trained := ownTeacher(t, folder, c.want.HeldOut)
-			r, err := evaluate.Evaluate(t.Context(), j, trained, 2)
+			r, err := evaluate.Evaluate(t.Context(), j, trained, evaluate.Config{Threads: 2})
 			if err != nil {
 				t.Fatal(err)
 			}

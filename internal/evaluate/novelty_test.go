@@ -29,7 +29,7 @@ func TestRunLeavesDetector(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if _, err := evaluate.EvaluateRun(t.Context(), j, folder, evaluate.EvaluateConfig{Threads: 1, Run: mem.New()}); err != nil {
+		if _, err := evaluate.Evaluate(t.Context(), j, folder, evaluate.Config{Threads: 1, Run: mem.New()}); err != nil {
 			t.Fatal(err)
 		}
 		m, err := model.Load(t.Context(), folder)

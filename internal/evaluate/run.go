@@ -28,9 +28,9 @@ type Run struct {
 func (r *Run) Student() storage.Bucket { return storage.Prefix(r.Folder, wire.StudentFolder) }
 
 // Conclude evaluates the run as its job asks, and adds to its folder what its user needs. Every run ends with this, on one machine as on a cluster.
-func (r *Run) Conclude(ctx context.Context, c EvaluateConfig) (*Report, error) {
+func (r *Run) Conclude(ctx context.Context, c Config) (*Report, error) {
 	c.Run, c.Place, c.Brief = r.Folder, r.Place, c.Brief || r.Job.Spec.Evaluate.Brief
-	return EvaluateRun(ctx, r.Job, r.Student(), c)
+	return Evaluate(ctx, r.Job, r.Student(), c)
 }
 
 // IsRun says whether a folder has a run's record. The error, if there is none, says why not.
@@ -75,7 +75,7 @@ func Open(ctx context.Context, folder storage.Bucket, place, jobFile string) (*R
 // openJob opens what a run's record names. Images and networks that have moved since are where a job file says, if there is one.
 func openJob(ctx context.Context, run storage.Bucket, spec *job.Spec, jobFile string, trained *nn.ModelConfig) (*setup.Job, error) {
 	if jobFile != "" {
-		now, err := job.LoadWith(jobFile, nil)
+		now, err := job.Load(jobFile, nil)
 		if err != nil {
 			return nil, usage.Errorf("--job: %w", err)
 		}

@@ -14,7 +14,7 @@ func TestMovedRun(t *testing.T) {
 	const file = "../../deploy/examples/fashion.yaml"
 	open := func(jobFile, dataset string) error {
 		t.Helper()
-		spec, err := job.LoadWith(file, nil)
+		spec, err := job.Load(file, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -31,7 +31,7 @@ type Shares struct {
 
 // ComputeShare stores in c.Shares what some of a job's lanes contribute to its evaluation. Each lane has an equal part of the images. measured is the final
 // student before its refit; nil: it had none.
-func ComputeShare(ctx context.Context, j *setup.Job, final, measured *graph.State, lanes []int, c EvaluateConfig) error {
+func ComputeShare(ctx context.Context, j *setup.Job, final, measured *graph.State, lanes []int, c Config) error {
 	e, err := newEvaluation(ctx, j, c)
 	if err != nil {
 		return err
@@ -59,7 +59,7 @@ type pass struct {
 	labelled bool
 }
 
-// passes lists what EvaluateRun spends most of its time on.
+// passes lists what Evaluate spends most of its time on.
 func (e *evaluation) passes(ctx context.Context, finalState, measuredState *graph.State) (all []pass, err error) {
 	j := e.job
 	add := func(m *model.Model, d *dataset.Dataset, limit int, labelled bool) {

@@ -37,17 +37,17 @@ func checkShares(t *testing.T, j *setup.Job) {
 	if err := nn.SaveFolder(t.Context(), trained, j.Student, weights, j.StudentConfig, nil); err != nil {
 		t.Fatal(err)
 	}
-	want, err := evaluate.Evaluate(t.Context(), j, trained, 2)
+	want, err := evaluate.Evaluate(t.Context(), j, trained, evaluate.Config{Threads: 2})
 	if err != nil {
 		t.Fatal(err)
 	}
 	store := storage.Prefix(runfile.Guard(mem.New()), "evaluation-shares") // as a worker has it
 	for lane := range j.Spec.Lanes {
-		c := evaluate.EvaluateConfig{Threads: 2, Shares: &evaluate.Shares{Bucket: store}}
+		c := evaluate.Config{Threads: 2, Shares: &evaluate.Shares{Bucket: store}}
 		if err := evaluate.ComputeShare(t.Context(), j, weights, nil, []int{lane}, c); err != nil {
 			t.Fatal(err)
 		}
-		got, err := evaluate.EvaluateRun(t.Context(), j, trained, c)
+		got, err := evaluate.Evaluate(t.Context(), j, trained, c)
 		if err != nil || !reflect.DeepEqual(got, want) {
 			t.Fatalf("with %d lanes: %+v, %v; want %+v", lane+1, got, err, want)
 		}

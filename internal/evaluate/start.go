@@ -16,7 +16,7 @@ import (
 
 // CompareStart returns a job's weights before its first step, and by how much they beat some trained ones on the split of student.compare_start.
 // The lead is 0 if those images show no object.
-func CompareStart(ctx context.Context, j *setup.Job, trained *graph.State, c EvaluateConfig) (start *graph.State, lead float64, err error) {
+func CompareStart(ctx context.Context, j *setup.Job, trained *graph.State, c Config) (start *graph.State, lead float64, err error) {
 	e, err := newEvaluation(ctx, j, c)
 	if err != nil {
 		return nil, 0, err

@@ -46,7 +46,7 @@ func evaluated(t *testing.T, folder, task, heldOut string) (files string, images
 	weights, saved := j.Student.NewState(), mem.New()
 	j.Student.Init(weights, 1)
 	must(nn.SaveFolder(t.Context(), saved, j.Student, weights, j.StudentConfig, nil))
-	r, err := evaluate.EvaluateRun(t.Context(), j, saved, evaluate.EvaluateConfig{Threads: 1, Run: mem.New()})
+	r, err := evaluate.Evaluate(t.Context(), j, saved, evaluate.Config{Threads: 1, Run: mem.New()})
 	must(err)
 	objects, err := saved.List(t.Context(), "")
 	must(err)

@@ -142,7 +142,7 @@ func TestBoundsHold(t *testing.T) {
 		{"seed=18446744073709551616", false},
 		{"seed=0", true},
 	} {
-		_, err := job.LoadWith("testdata/minimal.yaml", []string{c.override})
+		_, err := job.Load("testdata/minimal.yaml", []string{c.override})
 		if (err == nil) != c.ok {
 			t.Errorf("%s: %v", c.override, err)
 		}

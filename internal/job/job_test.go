@@ -17,7 +17,7 @@ import (
 // load reads a job of testdata, with overrides.
 func load(t *testing.T, name string, overrides ...string) *job.Spec {
 	t.Helper()
-	s, err := job.LoadWith(filepath.Join("testdata", name), overrides)
+	s, err := job.Load(filepath.Join("testdata", name), overrides)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -221,18 +221,18 @@ func TestTotalSteps(t *testing.T) {
 }
 
 func TestLoadFaults(t *testing.T) {
-	if _, err := job.Load(filepath.Join(t.TempDir(), "none.yaml")); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := job.Load(filepath.Join(t.TempDir(), "none.yaml"), nil); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("missing file: %v", err)
 	}
 	path := filepath.Join(t.TempDir(), "job.yaml")
 	huge := append([]byte("name: a\n#"), make([]byte, 1<<20)...)
 	testfile.Write(t, path, huge)
-	_, err := job.Load(path)
+	_, err := job.Load(path, nil)
 	if want := path + ": is larger than 1 MB; job files are a few kilobytes, so check that this is the right file"; err == nil ||
 		err.Error() != want {
 		t.Errorf("huge file: got %v, want %s", err, want)
 	}
-	if _, err = job.Load(t.TempDir()); err == nil {
+	if _, err = job.Load(t.TempDir(), nil); err == nil {
 		t.Error("a folder: no error")
 	}
 }

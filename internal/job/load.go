@@ -18,10 +18,8 @@ import (
 // Load reads, completes and checks a job file, at a path or URL. Paths in it are relative to its folder and become file:// URLs; URLs
 // stay as they are. A name of [Pretrained] becomes torchvision://NAME, unless a file or folder has that name, and any spelling of a model of the
 // Hugging Face hub becomes hf://OWNER/NAME. A file that can be read but is not a valid job gives an [*Error].
-func Load(path string) (*Spec, error) { return LoadWith(path, nil) }
-
-// LoadWith is Load with overrides, as [Decode] takes them. Paths in overrides are also relative to the file's folder.
-func LoadWith(path string, overrides []string) (*Spec, error) {
+// The overrides are as [Decode] takes them, and paths in them are also relative to the file's folder.
+func Load(path string, overrides []string) (*Spec, error) {
 	if isURL(path) {
 		return loadURL(path, overrides)
 	}

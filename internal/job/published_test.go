@@ -19,7 +19,7 @@ func TestPublishedWeights(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(here, "mobilenet_v2"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	s, err := job.Load(file)
+	s, err := job.Load(file, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

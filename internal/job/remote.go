@@ -9,7 +9,7 @@ import (
 	place "pupil/storage/location"
 )
 
-// loadURL is LoadWith for a file in a store. Its relative paths are in the same store.
+// loadURL is Load for a file in a store. Its relative paths are in the same store.
 func loadURL(address string, overrides []string) (*Spec, error) {
 	ctx := context.Background()
 	folder, name, err := place.Split(address)

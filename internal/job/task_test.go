@@ -9,17 +9,17 @@ import (
 
 func TestNamingTheDefaultTaskChangesNothing(t *testing.T) {
 	const file = "../../deploy/examples/fashion.yaml"
-	want, err := job.Load(file)
+	want, err := job.Load(file, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, override := range []string{"task=classes", `task=""`} {
-		got, err := job.LoadWith(file, []string{override})
+		got, err := job.Load(file, []string{override})
 		if err != nil || got.Digest() != want.Digest() {
 			t.Errorf("%s: %+v, %v", override, got, err)
 		}
 	}
-	if _, err := job.LoadWith(file, []string{"task=poems"}); err == nil || !strings.Contains(err.Error(), "classes") {
+	if _, err := job.Load(file, []string{"task=poems"}); err == nil || !strings.Contains(err.Error(), "classes") {
 		t.Errorf("an unknown task: %v", err)
 	}
 }

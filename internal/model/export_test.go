@@ -3,11 +3,11 @@ package model
 import "pupil/internal/task/classes"
 
 // Top lists the k most probable classes. Ties go to the earlier class.
-func Top(names []string, probabilities []float64, k int) []Guess {
+func Top(names []string, probabilities []float64, k int) []classes.Guess {
 	top := classes.Top(names, probabilities, k)
-	guesses := make([]Guess, len(top))
+	guesses := make([]classes.Guess, len(top))
 	for i, g := range top {
-		guesses[i] = Guess(g)
+		guesses[i] = g
 	}
 	return guesses
 }

@@ -19,7 +19,7 @@ import (
 // This file holds what targeted tasks implement alike.
 
 // ReadTargets finds the images at a place, with their labels for a task.
-func ReadTargets(ctx context.Context, name, place string, o dataset.SourceOptions) (dataset.Parts, error) {
+func ReadTargets(ctx context.Context, name, place string, o source.Options) (dataset.Parts, error) {
 	o.Task = name
 	parts, err := dataset.OpenParts(ctx, place, o)
 	if err != nil {
@@ -34,7 +34,7 @@ func ReadTargets(ctx context.Context, name, place string, o dataset.SourceOption
 }
 
 // ReadImages finds the images at a place, for a task that reads their labels itself. Only those that are packed for the task have their targets already.
-func ReadImages(ctx context.Context, name, place string, o dataset.SourceOptions) (dataset.Parts, error) {
+func ReadImages(ctx context.Context, name, place string, o source.Options) (dataset.Parts, error) {
 	o.Task, o.Labels = name, source.None
 	return dataset.OpenParts(ctx, place, o)
 }

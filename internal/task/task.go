@@ -8,6 +8,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/source"
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/net/graph"
 	"pupil/loss"
@@ -21,7 +22,7 @@ type Task interface {
 	Traits() Traits
 
 	// Read finds the images and labels at a path or URL. It fails if the labels belong to another task.
-	Read(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error)
+	Read(ctx context.Context, place string, o source.Options) (dataset.Parts, error)
 
 	Student
 	Predictor
@@ -88,7 +89,7 @@ type Term struct {
 	Adjusted bool // the term gets the labels' frequencies as its LabelPrior
 }
 
-// Progress receives the reports of a piece of work. It stays here because the released check.Config names it.
+// Progress receives the reports of a piece of work. Its calls come one after the other.
 type Progress interface {
 	Set(done, total int)
 	Close()

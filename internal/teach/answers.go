@@ -15,14 +15,11 @@ import (
 	"pupil/internal/kernel/vector"
 	"pupil/internal/model"
 	"pupil/internal/task"
-	"pupil/internal/task/detector"
+	"pupil/internal/task/boxes"
 	"pupil/internal/task/scene"
 	"pupil/storage"
 	"pupil/storage/safetensors"
 )
-
-// AnswersFile is in the folder of a run with teacher.head.
-const AnswersFile = wire.AnswersName
 
 // Answers are what a job's teacher says of the training images, through a head that is fitted to them.
 type Answers struct {
@@ -112,7 +109,7 @@ func (a *Answers) Save(ctx context.Context, j *setup.Job) error {
 	}
 	classes, row := len(a.Head.Classes), len(a.Head.Classes)
 	if a.from.detects() {
-		row = detector.RowWidth
+		row = boxes.RowWidth
 	}
 	f := &safetensors.File{Metadata: answersIdentity(j), Tensors: []safetensors.Tensor{
 		safetensors.ViewOfFloat32("answers", []int{len(a.Probabilities) / row, row}, a.Probabilities),
@@ -120,7 +117,7 @@ func (a *Answers) Save(ctx context.Context, j *setup.Job) error {
 		safetensors.FromFloat32("head.bias", []int{classes}, a.Head.Bias),
 	}}
 	f.Metadata["sha256"] = checksum(f)
-	return safetensors.Put(ctx, j.Run(), AnswersFile, f)
+	return safetensors.Put(ctx, j.Run(), wire.AnswersName, f)
 }
 
 func checksum(f *safetensors.File) string {
@@ -142,7 +139,7 @@ func LoadAnswers(ctx context.Context, j *setup.Job) (*Answers, error) {
 	if j.Spec.Teacher.Head.Detect { // at most
 		lengths[0] = scene.MaxAnswers / 4
 	}
-	data, err := storage.ReadAll(ctx, j.Run(), AnswersFile, 4*int64(lengths[0]+lengths[1]+lengths[2])+1<<20)
+	data, err := storage.ReadAll(ctx, j.Run(), wire.AnswersName, 4*int64(lengths[0]+lengths[1]+lengths[2])+1<<20)
 	if errors.Is(err, storage.ErrNotFound) || errors.Is(err, storage.ErrSize) {
 		return nil, nil
 	}

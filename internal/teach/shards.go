@@ -25,9 +25,6 @@ import (
 	"pupil/storage/location"
 )
 
-// ErrUnstored says that features could not be written to their store. They are kept for another try. Test for it with errors.Is.
-var ErrUnstored = stored.ErrUnstored
-
 // Extractor computes the teacher's features of a job's images, alone or as one of a cluster's workers. They go into a store, by the content of their
 // images, so it does not matter who computes them, or for which job.
 type Extractor struct {

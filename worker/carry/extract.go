@@ -12,6 +12,7 @@ import (
 	"pupil/internal/job/setup"
 	"pupil/internal/job/wire"
 	"pupil/internal/learn/fewshot"
+	"pupil/internal/learn/stored"
 	"pupil/internal/model"
 	"pupil/internal/task"
 	"pupil/internal/teach"
@@ -39,7 +40,7 @@ func (t *Trainer) Look(ctx context.Context, m wire.LookAt, progress func(wire.Lo
 	defer t.keepTeachers(0)()
 	err = t.tryExtract(ctx, m, &out, progress)
 	passes := func(err error) bool {
-		return errors.Is(err, storage.ErrUnavailable) || errors.Is(err, teach.ErrUnstored)
+		return errors.Is(err, storage.ErrUnavailable) || errors.Is(err, stored.ErrUnstored)
 	}
 	outage := ""
 	report := func(p wire.Looking) {

@@ -65,7 +65,7 @@ func (t *Trainer) checkMemory(lanes int) error {
 		t.closeRun()
 	}
 	return tooLarge(fmt.Sprintf("the job needs %s of memory for %s, and this worker has %s (--memory)",
-		wire.Bytes(t.need.Shared+int64(lanes)*t.need.Lane), plural.Count(lanes, "lane"), wire.Bytes(t.Memory)))
+		plural.Bytes(t.need.Shared+int64(lanes)*t.need.Lane), plural.Count(lanes, "lane"), plural.Bytes(t.Memory)))
 }
 
 // keepTeachers lets teachers stay loaded, in half of the memory that some bytes for training leave.

@@ -17,8 +17,8 @@ import (
 	"pupil/internal/job/setup"
 	"pupil/internal/job/wire"
 	"pupil/internal/kernel"
+	"pupil/internal/learn/stored"
 	"pupil/internal/ops/tracing"
-	"pupil/internal/teach"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
 	"pupil/worker/agent"
@@ -112,7 +112,7 @@ type run struct {
 // newRun opens what an assignment names. A store that does not answer is asked again: other workers may train, and wait for this one.
 func (t *Trainer) newRun(ctx context.Context, a agent.Assignment) (r *run, err error) {
 	away := func(err error) bool {
-		return errors.Is(err, storage.ErrUnavailable) || errors.Is(err, teach.ErrUnstored)
+		return errors.Is(err, storage.ErrUnavailable) || errors.Is(err, stored.ErrUnstored)
 	}
 	err = retry(ctx, storeTime, away, t.Logger.With("job", a.Run), "a store does not answer", func() (err error) {
 		r, err = t.openRun(ctx, a)

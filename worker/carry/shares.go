@@ -25,8 +25,8 @@ const sharesFolder = "evaluation-shares"
 func marks(a agent.Assignment) string { return fmt.Sprintf("%s/busy-%d/", sharesFolder, a.Generation) }
 
 // evaluation returns the settings of a run's evaluation.
-func (t *Trainer) evaluation(r *run, a agent.Assignment) evaluate.EvaluateConfig {
-	c := evaluate.EvaluateConfig{Threads: t.Threads, Cache: t.FeatureCache, Run: r.bucket, Place: a.Storage, Brief: a.Spec.Evaluate.Brief, Stored: true}
+func (t *Trainer) evaluation(r *run, a agent.Assignment) evaluate.Config {
+	c := evaluate.Config{Threads: t.Threads, Cache: t.FeatureCache, Run: r.bucket, Place: a.Storage, Brief: a.Spec.Evaluate.Brief, Stored: true}
 	if a.Size > 1 {
 		c.Shares = &evaluate.Shares{Bucket: storage.Prefix(r.bucket, sharesFolder)}
 	}
@@ -63,7 +63,7 @@ func (r *run) summarised(ctx context.Context) bool {
 }
 
 // gatherShares computes rank 0's share, and waits for the others no longer than it would take to compute theirs.
-func (t *Trainer) gatherShares(ctx context.Context, r *run, a agent.Assignment, c evaluate.EvaluateConfig) error {
+func (t *Trainer) gatherShares(ctx context.Context, r *run, a agent.Assignment, c evaluate.Config) error {
 	const pause = 100 * time.Millisecond
 	began := time.Now()
 	if err := evaluate.ComputeShare(ctx, r.job, r.product.Student(), r.product.Measured, a.Lanes, c); err != nil {

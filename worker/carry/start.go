@@ -17,7 +17,7 @@ type product struct {
 
 // chooseProduct takes the trained state of a finished job, or its start if the job compares the two and training has done harm. Every worker scores both
 // by itself, and so comes to the same student. The run's own state stays as it is, since another generation may need it.
-func (r *run) chooseProduct(ctx context.Context, c evaluate.EvaluateConfig) (product, error) {
+func (r *run) chooseProduct(ctx context.Context, c evaluate.Config) (product, error) {
 	if r.job.Spec.Student.CompareStart == "" {
 		return product{State: r.state}, nil
 	}

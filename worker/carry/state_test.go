@@ -64,7 +64,7 @@ const exampleJob = "../../deploy/examples/fashion.yaml"
 
 func openExample(t *testing.T, overrides ...string) (*setup.Job, error) {
 	t.Helper()
-	spec, err := job.LoadWith(exampleJob, overrides)
+	spec, err := job.Load(exampleJob, overrides)
 	if err != nil {
 		t.Fatal(err)
 	}

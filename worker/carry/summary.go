@@ -18,40 +18,10 @@ import (
 	"pupil/worker/agent"
 )
 
-// summary is the summary.json of a cluster's run, with the fields of `pupil run`'s. Its times and counts are those of the steps that this worker led.
-type summary struct {
-	Job               string             `json:"job"`
-	Outcome           wire.Outcome       `json:"outcome"`
-	Steps             int                `json:"steps"`
-	TotalSteps        int                `json:"total_steps"`
-	PlannedSteps      int                `json:"planned_steps,omitempty"`
-	Workers           int                `json:"workers"`
-	Threads           int                `json:"threads"`
-	Seconds           float64            `json:"seconds"`
-	ImagesPerSecond   float64            `json:"images_per_second"`
-	SkippedImages     int                `json:"skipped_images"`
-	SaturatedValues   int                `json:"saturated_values"`
-	Loss              float64            `json:"loss"`
-	MutualInformation float64            `json:"mutual_information"`
-	UsedClasses       int                `json:"used_classes"`
-	WeightsSHA256     string             `json:"weights_sha256"`
-	Health            map[string]float64 `json:"health"`
-
-	evaluate.Report
-	Faces bool `json:"faces,omitempty"`
-
-	JobDigest string    `json:"job_digest"`
-	Kernel    string    `json:"kernel"`
-	Version   string    `json:"version"`
-	Folder    string    `json:"folder"`
-	Student   string    `json:"student"`
-	Ended     time.Time `json:"ended"`
-}
-
 // tally adds up the steps that this worker has reported.
 type tally struct {
 	mu     sync.Mutex
-	sum    summary
+	sum    evaluate.Summary
 	images int
 }
 
@@ -72,7 +42,7 @@ func (t *tally) add(r wire.Report) {
 	}
 }
 
-func (t *tally) summary() summary {
+func (t *tally) summary() evaluate.Summary {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.sum
@@ -82,7 +52,7 @@ func (t *tally) summary() summary {
 func (t *Trainer) summarise(ctx context.Context, r *run, a agent.Assignment, session agent.Session, out agent.Outcome) error {
 	s := r.control.tally.summary()
 	s.Job, s.JobDigest, s.Kernel, s.Version = a.Spec.Name, a.Digest, kernel.Class(), t.Version
-	s.Outcome, s.Steps, s.TotalSteps, s.WeightsSHA256 = out.Kind, out.Step, out.Step, out.WeightsSHA256
+	s.Outcome, s.Steps, s.TotalSteps, s.WeightsSHA256 = string(out.Kind), out.Step, out.Step, out.WeightsSHA256
 	s.Workers, s.Threads, s.Faces = a.Size, t.Threads, a.Spec.Dataset.Faces
 	if out.Step < r.job.Steps && a.Spec.Cooldown.Patience > 0 {
 		s.PlannedSteps = r.job.Steps

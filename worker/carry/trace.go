@@ -31,10 +31,10 @@ type traced struct {
 }
 
 // Span implements train.Trace.
-func (t *traced) Span(s train.Span) {
+func (t *traced) Span(s tracing.Span) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.step.Spans = append(t.step.Spans, tracing.Span(s))
+	t.step.Spans = append(t.step.Spans, s)
 }
 
 // End implements train.Trace.

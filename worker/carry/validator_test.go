@@ -34,7 +34,7 @@ func TestSharedScore(t *testing.T) {
 	file := filepath.Join(folder, "job.yaml")
 	testfile.Write(t, file, []byte("name: dots\ndataset: {train: images, test: images}\nstudent: {architecture: resnet10_cifar, width: 0.25, size: 28}\n"+
 		"batch: 8\nlanes: 4\nsteps: 1\ncheckpoint: {metric: "+job.MetricHeldOut+", keep_best: 1}\n"))
-	spec, err := job.LoadWith(file, nil)
+	spec, err := job.Load(file, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -80,7 +80,7 @@ func TestCalibratedEverywhere(t *testing.T) {
 // TestFewLabelsPromiseNothing: without held-out images a student is softened, but has no precision.
 func TestFewLabelsPromiseNothing(t *testing.T) {
 	model, photos := copied(t), clothes(t, 0, 12, "Shirt", "Coat")
-	spec, err := job.LoadWith(headJobOn(t, photos, model, 8), nil)
+	spec, err := job.Load(headJobOn(t, photos, model, 8), nil)
 	succeeds(t, err)
 	j, err := setup.Open(t.Context(), spec)
 	succeeds(t, err)
@@ -89,7 +89,7 @@ func TestFewLabelsPromiseNothing(t *testing.T) {
 	g, folder := j.Student.Graph(), tempBucket(t)
 	g.Maker(g.Value(graph.Logits)).Bias.Of(state.Model.Params)[0] = 10 // certain of anything
 	succeeds(t, nn.SaveFolder(t.Context(), folder, j.Student, state.Model, j.StudentConfig, nil))
-	r, err := evaluate.EvaluateRun(t.Context(), j, folder, evaluate.EvaluateConfig{Run: tempBucket(t)})
+	r, err := evaluate.Evaluate(t.Context(), j, folder, evaluate.Config{Run: tempBucket(t)})
 	succeeds(t, err)
 	if got, want := bestProbability(t, folder.URL()), (1+r.Classifier.CrossValidated.Teacher)/2; math.Abs(got-want) > 0.01 || got > 0.99 {
 		t.Errorf("the probability is %v, want %v", got, want)

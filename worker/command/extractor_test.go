@@ -11,6 +11,7 @@ import (
 	"pupil/internal/job"
 	"pupil/internal/job/setup"
 	"pupil/internal/job/wire"
+	"pupil/internal/learn/stored"
 	"pupil/internal/teach"
 	"pupil/storage"
 	"pupil/storage/mem"
@@ -19,11 +20,11 @@ import (
 // looker is a new worker's, with the number of images that it has computed.
 func looker(t *testing.T, file string, run storage.Bucket, overrides ...string) (*setup.Job, *teach.Extractor, *int) {
 	t.Helper()
-	spec, err := job.LoadWith(file, overrides)
+	spec, err := job.Load(file, overrides)
 	if err != nil {
 		t.Fatal(err)
 	}
-	j, err := setup.OpenLook(t.Context(), spec, run)
+	j, err := setup.OpenWarm(t.Context(), spec, run, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -132,7 +133,7 @@ func TestLookerKeepsItsWork(t *testing.T) {
 		t.Errorf("%d and %d of %d computed: %v", before, *computed, l.Images(), err)
 	}
 	_, l, computed = looker(t, file, &fullOnce{Bucket: mem.New()})
-	if first, second := l.Shard(t.Context(), 0), l.Shard(t.Context(), 0); !errors.Is(first, teach.ErrUnstored) || second != nil || *computed != l.Images() {
+	if first, second := l.Shard(t.Context(), 0), l.Shard(t.Context(), 0); !errors.Is(first, stored.ErrUnstored) || second != nil || *computed != l.Images() {
 		t.Errorf("%d of %d computed: %v, then %v", *computed, l.Images(), first, second)
 	}
 }

@@ -68,7 +68,7 @@ func (p *previewRequest) load(file string) (*job.Spec, error) {
 	if err := cmp.Or(inference.CheckRewritable("--sheet", p.sheet, sheet.Is), inference.CheckRewritable("--features", p.features, table.Is)); err != nil {
 		return nil, err
 	}
-	spec, err := job.LoadWith(file, p.overrides)
+	spec, err := job.Load(file, p.overrides)
 	if err != nil {
 		return nil, config.Usage(err)
 	}

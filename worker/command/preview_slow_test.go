@@ -21,7 +21,7 @@ func TestWithoutHeldOutImages(t *testing.T) {
 		if labels == 0 {
 			teacher, overrides = reader(t, "siglip"), []string{`teacher.head.prompt="a {}"`}
 		}
-		spec, err := job.LoadWith(headJob(t, teacher, labels), overrides)
+		spec, err := job.Load(headJob(t, teacher, labels), overrides)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -37,7 +37,7 @@ func TestWithoutHeldOutImages(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, err := evaluate.EvaluateRun(t.Context(), j, folder, evaluate.EvaluateConfig{Run: mem.New()})
+		r, err := evaluate.Evaluate(t.Context(), j, folder, evaluate.Config{Run: mem.New()})
 		if err != nil {
 			t.Fatal(err)
 		}

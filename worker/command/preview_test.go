@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/source"
 	"pupil/internal/job"
 	"pupil/internal/job/setup"
 	"pupil/internal/job/wire"
@@ -33,7 +34,7 @@ func headJob(t *testing.T, teacher string, labels int) string {
 func headJobOn(t *testing.T, photos, teacher string, labels int) string {
 	t.Helper()
 	folder := t.TempDir()
-	s, err := dataset.OpenSource(t.Context(), photos, "", nil)
+	s, err := dataset.OpenSource(t.Context(), photos, source.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -136,7 +137,7 @@ func TestAnswersAreKept(t *testing.T) {
 	file, run := headJob(t, copied(t), 3), mem.New()
 	answers := func(overrides ...string) (a *teach.Answers, computed bool) {
 		t.Helper()
-		spec, err := job.LoadWith(file, overrides)
+		spec, err := job.Load(file, overrides)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -161,14 +162,14 @@ func TestAnswersAreKept(t *testing.T) {
 	if again, computed := answers(); computed || !slices.Equal(again.Probabilities, first.Probabilities) || !slices.Equal(again.Head.Weights, first.Head.Weights) {
 		t.Errorf("computed %v, or other answers", computed)
 	}
-	data, err := storage.ReadAll(t.Context(), run, teach.AnswersFile, 1<<20)
+	data, err := storage.ReadAll(t.Context(), run, wire.AnswersName, 1<<20)
 	if err != nil {
 		t.Fatal(err)
 	}
 	flipped := slices.Clone(data)
 	flipped[len(data)-1] ^= 1
 	for _, damaged := range [][]byte{flipped, data[:100]} {
-		testbucket.Write(t, run, teach.AnswersFile, damaged)
+		testbucket.Write(t, run, wire.AnswersName, damaged)
 		if again, computed := answers(); !computed || !slices.Equal(again.Probabilities, first.Probabilities) {
 			t.Errorf("damaged: computed %v, or other answers", computed)
 		}

@@ -47,7 +47,7 @@ func trainedOn(t *testing.T, imgs string) string {
 	must(err)
 	file := filepath.Join(run, "job.yaml")
 	testfile.Write(t, file, []byte("name: clothes\ndataset: {train: '"+packed.URL()+"'}\nstudent: {architecture: resnet10_cifar, size: 28}\nsteps: 1\n"))
-	spec, err := job.LoadWith(file, nil)
+	spec, err := job.Load(file, nil)
 	must(err)
 	testfile.Write(t, filepath.Join(run, wire.RecordName), testfile.Marshal(t, wire.Record{Digest: spec.Digest(), Spec: spec}))
 	m, err := model.Open(t.Context(), teacher)

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/source"
 	"pupil/internal/evaluate"
 	"pupil/internal/job"
 	"pupil/internal/job/setup"
@@ -56,7 +57,7 @@ func packPositions(t *testing.T, offsets ...int) string {
 	for _, at := range offsets {
 		files[fmt.Sprintf("a_%.3f.png", float64(at+5)/28)] = square(t, at)
 	}
-	parts, err := tasktest.Position{}.Read(t.Context(), album(t, files), dataset.SourceOptions{})
+	parts, err := tasktest.Position{}.Read(t.Context(), album(t, files), source.Options{})
 	succeeds(t, err)
 	defer parts.Close()
 	b := tempBucket(t)
@@ -74,7 +75,7 @@ func positionJob(t *testing.T) *setup.Job {
 teacher: {model: %q, head: {fit: true}}, student: {architecture: resnet10_cifar, width: 0.125, size: 28, channels: 1},
 views: {student: {flip: 1, rotate: 0, crop: {scale: [1, 1], ratio: [1, 1]}}}, loss: [{name: cross_entropy}, {name: kl}]}`,
 		packPositions(t, 0, 1, 2, 3, 15, 16, 17, 18), packPositions(t, 4, 14, 18), model))
-	spec, err := job.Load(file)
+	spec, err := job.Load(file, nil)
 	succeeds(t, err)
 	tasktest.Add(t) // only now, because package job reads the list once
 	_, err = setup.Open(t.Context(), spec)
@@ -94,7 +95,7 @@ func TestSecondTaskDataset(t *testing.T) {
 	if err != nil || summary.Count != 8 || summary.Unlabelled != 0 {
 		t.Errorf("%+v, %v", summary, err)
 	}
-	parts, err := tasks.Read(t.Context(), j.Spec.Dataset.Train, dataset.SourceOptions{})
+	parts, err := tasks.Read(t.Context(), j.Spec.Dataset.Train, source.Options{})
 	succeeds(t, err)
 	defer parts.Close()
 	again, _, err := dataset.Import(t.Context(), mem.New(), parts[0], dataset.ImportOptions{ShardSize: 3})
@@ -106,7 +107,7 @@ func TestSecondTaskDataset(t *testing.T) {
 	failsWith(t, err, "is not JSON")
 
 	tasks.All = tasks.All[:len(tasks.All)-1]
-	_, err = tasks.Read(t.Context(), j.Spec.Dataset.Train, dataset.SourceOptions{})
+	_, err = tasks.Read(t.Context(), j.Spec.Dataset.Train, source.Options{})
 	failsWith(t, err, `labelled for the task "position"`)
 	_, err = setup.Open(t.Context(), j.Spec)
 	failsWith(t, err, `task "position" is unknown to this build`)
@@ -140,7 +141,7 @@ func TestSecondTaskStudent(t *testing.T) {
 	if config, _ := j.StudentConfig.Encode(); !bytes.Contains(config, []byte(`"version": 1`)) {
 		t.Errorf("older builds would read %s", config)
 	}
-	report, err := evaluate.Evaluate(t.Context(), j, folder, 1)
+	report, err := evaluate.Evaluate(t.Context(), j, folder, evaluate.Config{Threads: 1})
 	succeeds(t, err)
 	if s := report.Score; s.Name != "mean error" || s.Images != 2 || s.Value <= 0 { // the third is a training image
 		t.Errorf("score %+v", s)

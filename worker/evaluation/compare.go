@@ -14,9 +14,9 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
 	"pupil/internal/base/usage"
-	"pupil/internal/data/dataset"
 	"pupil/internal/data/images"
 	"pupil/internal/data/site"
+	"pupil/internal/data/source"
 	"pupil/internal/evaluate"
 	"pupil/internal/job"
 	"pupil/internal/job/learned"
@@ -135,7 +135,7 @@ func (c *Comparer) Run(ctx context.Context, run *evaluate.Run) error {
 
 // verdictOf is what eval says of a run without --html, for the top of the page.
 func (c *Comparer) verdictOf(ctx context.Context, opened *setup.Job, trained storage.Bucket) (*report.Answers, error) {
-	r, err := evaluate.EvaluateRun(ctx, opened, trained, evaluate.EvaluateConfig{Threads: c.Threads, Cache: c.Cache})
+	r, err := evaluate.Evaluate(ctx, opened, trained, evaluate.Config{Threads: c.Threads, Cache: c.Cache})
 	if err != nil || r.Verdict == nil || r.Classifier.Accuracy == nil {
 		return &report.Answers{}, err
 	}
@@ -174,7 +174,7 @@ func (c *Comparer) Model(ctx context.Context, m *model.Model, from string, train
 
 // openSplit finds the labelled images to fit classifiers on, or those to test them on. The set must be closed.
 func (c *Comparer) openSplit(ctx context.Context, args []string, test bool) (*images.Set, error) {
-	set, err := c.OpenImages(ctx, args, c.Labels, images.Options{SourceOptions: dataset.SourceOptions{Loose: true}, GuessNames: true, Test: test})
+	set, err := c.OpenImages(ctx, args, c.Labels, images.Options{Options: source.Options{Loose: true}, GuessNames: true, Test: test})
 	if err != nil {
 		return nil, err
 	}

@@ -23,17 +23,15 @@ type Options struct {
 
 // Evaluate measures a run's student on its held-out images.
 func Evaluate(ctx context.Context, r *evaluate.Run, o Options) (*evaluate.Report, error) {
-	c := evaluate.EvaluateConfig{Threads: o.Threads, Cache: o.Cache, Place: r.Place, Brief: o.Brief}
+	c := evaluate.Config{Threads: o.Threads, Cache: o.Cache, Place: r.Place, Brief: o.Brief}
 	if o.Write {
 		c.Run = r.Folder
 	}
-	if o.Progress != nil {
-		c.Progress = &o.Progress
-	}
+	c.Progress = o.Progress
 	if o.HTML != "" {
 		c.Mistakes = new([]evaluate.Mistake)
 	}
-	result, err := evaluate.EvaluateRun(ctx, r.Job, r.Student(), c)
+	result, err := evaluate.Evaluate(ctx, r.Job, r.Student(), c)
 	if err != nil || o.HTML == "" {
 		return result, err
 	}

@@ -55,7 +55,7 @@ func (m Member) bind(f form) (onnx.Member, error) {
 	switch c := m.Config; {
 	case c.form != f || f != (form{}) && f != (form{pixels: true, bytes: true}) || c.OpenCV || cmp.Or(c.Precision, Float32) != Float32:
 		return onnx.Member{}, errors.New("export: both networks must be in float32, and either plain ONNX or for onnxruntime")
-	case !slices.Equal(c.outputs(), []string{Probabilities}) || c.Detector != nil:
+	case !slices.Equal(c.outputs(), []string{encode.Probabilities}) || c.Detector != nil:
 		return onnx.Member{}, errors.New("export: it needs a classifier for classes, without a novelty detector")
 	}
 	g, err := m.Config.bound(m.Network, m.State)
@@ -91,11 +91,11 @@ func (c Cascade) Usage(file string) string {
 	return lines(
 		"import json, numpy as np, onnxruntime",
 		own.readImage(),
-		Images+" = "+own.input(),
+		encode.Images+" = "+own.input(),
 		strings.TrimPrefix(c.Teacher.Config.readImage(), importPillow+"\n"),
 		encode.TeacherImages+" = "+c.Teacher.Config.input(),
 		fmt.Sprintf("net = onnxruntime.InferenceSession(%q)", path.Base(file)),
-		fmt.Sprintf("[%[1]s], [%[2]s] = net.run([%[1]q, %[2]q], {%[3]q: %[3]s, %[4]q: %[4]s})", Probabilities, encode.AnsweredBy, Images, encode.TeacherImages),
+		fmt.Sprintf("[%[1]s], [%[2]s] = net.run([%[1]q, %[2]q], {%[3]q: %[3]s, %[4]q: %[4]s})", encode.Probabilities, encode.AnsweredBy, encode.Images, encode.TeacherImages),
 		own.printAnswer(names(own.exported().NamesKey)),
 		fmt.Sprintf(`print("answered by the", %s[%s])`, names(encode.AnsweredBy), encode.AnsweredBy),
 	)

@@ -5,20 +5,11 @@ import (
 
 	"pupil/internal/job/wire"
 	"pupil/internal/net/browser"
-	"pupil/internal/net/encode"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
 	"pupil/internal/net/onnx"
 	"pupil/internal/net/tflite"
 	"pupil/storage/safetensors"
-)
-
-// Names of a file's input and outputs.
-const (
-	Images        = encode.Images
-	Features      = encode.Features
-	Logits        = encode.Logits
-	Probabilities = encode.Probabilities
 )
 
 // ONNX is the file of a network. See also Config.KeepsInterface.

@@ -103,12 +103,6 @@ type Quantized struct {
 	integer *integer.Network // nil for int8
 }
 
-// Quantize uses QuantizeImages at most, and reports progress QuantizePasses times for each.
-const (
-	QuantizeImages = quantize.Images
-	QuantizePasses = quantize.Passes
-)
-
 // Spared is the share of the multiply-adds that are done in float32: those of the layers that int8 would spoil.
 func (q *Quantized) Spared() float64 { return quantize.Spared(q.net) }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"pupil/augment"
+	"pupil/internal/net/encode"
 )
 
 // Usage is a few lines that run a file of ONNX or Safetensors on image.jpg, in the file's folder. The Config is that of the file.
@@ -47,7 +48,7 @@ func (t *Target) Usage(file string, c Config) string {
 func (c *Config) onnxRuntimeUsage(file, names string) string {
 	run := c.runSession("pixels")
 	if c.Quantized.Integer() != nil {
-		run = lines(fmt.Sprintf("outputs = net.run(None, {%q: %s})", Images, lessHalf), c.readIntegers())
+		run = lines(fmt.Sprintf("outputs = net.run(None, {%q: %s})", encode.Images, lessHalf), c.readIntegers())
 	}
 	return lines("import numpy as np, onnxruntime", c.readImage(), fmt.Sprintf("net = onnxruntime.InferenceSession(%q)", file), run, c.printAnswer(names))
 }
@@ -183,7 +184,7 @@ func (c *Config) openImage() string {
 // outputs are the names of the outputs that users want.
 func (c *Config) outputs() []string {
 	if len(c.Classes()) == 0 {
-		return []string{Features}
+		return []string{encode.Features}
 	}
 	return c.exported().Outputs
 }
@@ -207,7 +208,7 @@ func (c *Config) fetchAll(call string) string {
 }
 
 func (c *Config) runSession(input string) string {
-	call := fmt.Sprintf("net.run(%%s, {%q: %s})", Images, input)
+	call := fmt.Sprintf("net.run(%%s, {%q: %s})", encode.Images, input)
 	switch names := c.outputs(); {
 	case len(names) == 1:
 		return names[0] + " = " + fmt.Sprintf(call, asJSON(names)) + "[0][0]"
@@ -219,7 +220,7 @@ func (c *Config) runSession(input string) string {
 
 func (c *Config) forward() string {
 	if c.dense() {
-		return fmt.Sprintf("mask = net.forward(%q)[0].argmax(0)", Probabilities)
+		return fmt.Sprintf("mask = net.forward(%q)[0].argmax(0)", encode.Probabilities)
 	}
 	if names := c.outputs(); len(names) == 1 {
 		return fmt.Sprintf("%s = net.forward(%[1]q)[0]", names[0])

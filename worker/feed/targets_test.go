@@ -22,7 +22,7 @@ func TestTargets(t *testing.T) {
 	for i := range 20 {
 		testfile.Write(t, filepath.Join(folder, fmt.Sprintf("%02d.png", i)), picture(t, i))
 	}
-	s, err := dataset.OpenSource(t.Context(), folder, source.None, nil)
+	s, err := dataset.OpenSource(t.Context(), folder, source.Options{Labels: source.None})
 	if err != nil {
 		t.Fatal(err)
 	}

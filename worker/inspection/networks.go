@@ -105,7 +105,7 @@ func (o *Options) ofFolder(ctx context.Context, c inference.Console, what string
 }
 
 func (o *Options) ofJob(ctx context.Context, c inference.Console, what string) ([]*inspect.Report, error) {
-	spec, err := job.LoadWith(what, o.Overrides)
+	spec, err := job.Load(what, o.Overrides)
 	if err != nil {
 		return nil, usage.Mark(err)
 	}

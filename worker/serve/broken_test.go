@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/model"
 	"pupil/internal/model/gallery"
+	"pupil/internal/task/classes"
 )
 
 // One broken image of several costs the others nothing, and is named. Who looks at the status alone sees what a single one gives.
@@ -25,7 +25,7 @@ func TestOneOfSeveralIsBroken(t *testing.T) {
 				Name       string
 				Error      *failure
 				Features   []float32
-				Classes    []model.Guess
+				Classes    []classes.Guess
 				Candidates []gallery.Candidate
 			}
 		}

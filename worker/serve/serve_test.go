@@ -27,6 +27,7 @@ import (
 	"pupil/internal/data/images"
 	"pupil/internal/model"
 	"pupil/internal/model/gallery"
+	"pupil/internal/task/classes"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/serve"
 )
@@ -202,7 +203,7 @@ type answered struct {
 	Results []struct {
 		Name       string
 		Features   []float32
-		Classes    []model.Guess
+		Classes    []classes.Guess
 		Identity   string
 		Known      bool
 		Candidates []gallery.Candidate

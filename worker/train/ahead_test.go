@@ -4,6 +4,7 @@ import (
 	"sync"
 	"testing"
 
+	"pupil/internal/ops/tracing"
 	"pupil/worker/train"
 )
 
@@ -13,7 +14,7 @@ type holding struct {
 	ahead chan struct{}
 }
 
-func (h *holding) Span(s train.Span) {
+func (h *holding) Span(s tracing.Span) {
 	switch s.Name {
 	case "ahead":
 		h.once.Do(func() { close(h.ahead) })

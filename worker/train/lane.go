@@ -100,7 +100,7 @@ func (l *lane) build() (err error) {
 	}
 	l.training, err = nettrain.New(t.computed.graph, t.computed.weights, nettrain.Config{
 		Batch: l.size, Freeze: c.Freeze, FreezeNorms: c.FreezeNorms, Outputs: outputs, Loss: l.criterion,
-		Gradients: l.gradients, Statistics: l.statistics[:len(t.state.Model.Buffers)], OnGradient: l.onGradient, Slots: t.places,
+		Gradients: l.gradients, Statistics: l.statistics[:len(t.state.Model.Buffers)], OnGradient: l.onGradient, Places: t.places,
 	})
 	if err != nil {
 		return fmt.Errorf("student: %w", err)

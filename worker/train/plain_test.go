@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"pupil/internal/net/graph"
-	"pupil/internal/net/nn"
+	nettrain "pupil/internal/net/train"
 	"pupil/loss"
 	"pupil/loss/plain"
 	"pupil/worker/optim"
@@ -30,7 +30,7 @@ func reference(t *testing.T, w *world) *train.State {
 		outputs = append(outputs, h.Student)
 	}
 	var features, wanted [][]float32 // by head; wanted nil: none
-	student, err := w.student.NewTraining(s.Model, nn.TrainingConfig{
+	student, err := w.student.NewTraining(s.Model, nettrain.Config{
 		Batch: lane, Outputs: outputs, Gradients: gradients, Statistics: statistics,
 		Loss: func(f, g [][]float32) (float64, error) {
 			features = nil

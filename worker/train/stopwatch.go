@@ -1,6 +1,10 @@
 package train
 
-import "time"
+import (
+	"time"
+
+	"pupil/internal/ops/tracing"
+)
 
 // stopwatch measures the time that a lane computes: it stands still while the lane waits.
 type stopwatch struct {
@@ -33,7 +37,7 @@ func (l *lane) end(name string, phase *time.Duration) {
 		*phase, c.lapped = computed-c.lapped, computed
 	}
 	if t := l.trainer.trace; t != nil {
-		t.Span(Span{Name: name, Lane: l.number, Bucket: -1, Begun: l.begun, Ended: now})
+		t.Span(tracing.Span{Name: name, Lane: l.number, Bucket: -1, Begun: l.begun, Ended: now})
 	}
 	l.begun = now
 }

@@ -57,7 +57,7 @@ func TestTeacherOfFewImages(t *testing.T) {
 	for i := range views {
 		views[i] = float32(s.Normal())
 	}
-	for _, h := range []objective.Head{{graph.Pooled, graph.Projection}, {graph.FeatureMap, graph.ProjectedMap}} {
+	for _, h := range []objective.Head{{Teacher: graph.Pooled, Student: graph.Projection}, {Teacher: graph.FeatureMap, Student: graph.ProjectedMap}} {
 		teacher, err := newTeacher(Config{Student: n, Teacher: frozen, Heads: []objective.Head{h}}, nn.InferenceConfig{Batch: batch})
 		if err != nil {
 			t.Fatal(err)

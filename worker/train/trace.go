@@ -1,19 +1,15 @@
 package train
 
-import "time"
+import (
+	"time"
+
+	"pupil/internal/ops/tracing"
+)
 
 // Trace takes what a step's time went to. Span may be called from several goroutines; End is the last call.
 type Trace interface {
-	Span(s Span)
+	Span(s tracing.Span)
 	End()
-}
-
-// Span is a part of a step's time.
-type Span struct {
-	Name         string
-	Lane, Bucket int // -1: the worker's own; no bucket
-	Bytes        int // that were summed or copied; 0: none
-	Begun, Ended time.Time
 }
 
 // The spans' names.
@@ -52,7 +48,7 @@ func (t *Trainer) traced() {
 // span reports something of the worker's that has ended now.
 func (t *Trainer) span(name string, bytes int, begun time.Time) {
 	if t.trace != nil {
-		t.trace.Span(Span{Name: name, Lane: -1, Bucket: -1, Bytes: bytes, Begun: begun, Ended: time.Now()})
+		t.trace.Span(tracing.Span{Name: name, Lane: -1, Bucket: -1, Bytes: bytes, Begun: begun, Ended: time.Now()})
 	}
 }
 
@@ -67,6 +63,6 @@ func (e *exchange) span(name string, bucket, bytes int) (end func()) {
 	}
 	begun := time.Now()
 	return func() {
-		t.Span(Span{Name: name, Lane: -1, Bucket: bucket, Bytes: bytes, Begun: begun, Ended: time.Now()})
+		t.Span(tracing.Span{Name: name, Lane: -1, Bucket: bucket, Bytes: bytes, Begun: begun, Ended: time.Now()})
 	}
 }

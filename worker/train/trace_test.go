@@ -5,17 +5,18 @@ import (
 	"sync"
 	"testing"
 
+	"pupil/internal/ops/tracing"
 	"pupil/worker/train"
 )
 
 // spans gathers those of one step on one worker.
 type spans struct {
 	mu    sync.Mutex
-	all   []train.Span
+	all   []tracing.Span
 	ended int
 }
 
-func (s *spans) Span(x train.Span) {
+func (s *spans) Span(x tracing.Span) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.all = append(s.all, x)
@@ -99,7 +100,7 @@ func TestTraceOfCheckpoint(t *testing.T) {
 	w := newWorld(t, 2)
 	copies := map[int]int{}
 	w.trace = func(step int) train.Trace {
-		return onSpan(func(x train.Span) {
+		return onSpan(func(x tracing.Span) {
 			if x.Name == "checkpoint copy" {
 				copies[step]++
 			}
@@ -110,9 +111,9 @@ func TestTraceOfCheckpoint(t *testing.T) {
 	}
 }
 
-type onSpan func(train.Span)
+type onSpan func(tracing.Span)
 
-func (f onSpan) Span(x train.Span) {
+func (f onSpan) Span(x tracing.Span) {
 	if x.Lane < 0 && x.Bucket < 0 {
 		f(x)
 	}

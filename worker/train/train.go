@@ -143,7 +143,7 @@ type Config struct {
 	Places chan struct{}
 
 	Student        *nn.Network
-	Freeze         int        // of its stages; see nn.TrainingConfig
+	Freeze         int        // of its stages; see package net/train
 	FreezeNorms    bool       // likewise
 	WideStatistics bool       // sum the norms' statistics with twice the bits, so that small variances survive
 	GradientBits   int        // to which the largest sum of a large tensor is rounded; 0: as many as fit

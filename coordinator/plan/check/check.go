@@ -16,11 +16,11 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
-	"pupil/internal/cli/workercmd"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/labelfile"
 	"pupil/internal/data/source"
 	"pupil/internal/data/target"
+	"pupil/internal/learn/feature"
 	"pupil/internal/learn/featurefile"
 	"pupil/internal/learn/review"
 	"pupil/internal/task"
@@ -37,9 +37,9 @@ type Config struct {
 	Size       int    // at which the model sees images; 0: its own
 	Next       int    // images to choose for labelling
 
-	Labels  string            // as in dataset.SourceOptions
+	Labels  string            // as in dataset.Options
 	Columns labelfile.Columns // of that file
-	Assume  string            // as in dataset.SourceOptions
+	Assume  string            // as in dataset.Options
 	Groups  string            // see dataset.Parts.UseGroups
 	Task    string            // what the labels are: a task's name; "": it is detected
 
@@ -48,7 +48,7 @@ type Config struct {
 	Progress     func(what, unit string) task.Progress
 
 	// Remote computes the features of images, [images, width], in place of this process; may be nil.
-	Remote func(context.Context, workercmd.Network, []dataset.Image) ([]float32, error)
+	Remote func(context.Context, feature.Spec, []dataset.Image) ([]float32, error)
 }
 
 // Result is what was found. Its JSON is that of --json.
@@ -193,7 +193,7 @@ func (c Config) read(ctx context.Context, opened parts) (*Collection, error) {
 		bar := c.Progress(strings.TrimSpace("reading "+cmp.Or(p.folder, p.Split)), "images")
 		_, err := all.Add(ctx, p.Source, p.folder, p.test, bar.Set)
 		bar.Close()
-		if errors.Is(err, dataset.ErrImage) {
+		if errors.Is(err, source.ErrImage) {
 			return nil, usage.Mark(err)
 		} else if err != nil {
 			return nil, err

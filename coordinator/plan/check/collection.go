@@ -10,14 +10,11 @@ import (
 	"time"
 
 	"pupil/augment"
+	"pupil/internal/data/classname"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/imagefile"
-	"pupil/internal/data/source"
 	"pupil/internal/learn/review"
 )
-
-// Side is the shorter side to which large images are reduced. Init packs them so, and the feature cache then serves both commands.
-const Side = imagefile.Side
 
 // Collection is the images of several sources that can be decoded. The zero value has none.
 type Collection struct {
@@ -33,9 +30,6 @@ type Collection struct {
 	side       int // the median shorter side, in the last source that is not for measuring
 	shapes     imagefile.Shapes
 }
-
-// IsUnlabelled says whether a folder among the classes holds images without one.
-func IsUnlabelled(class string) bool { return source.IsUnlabelled(class) }
 
 // Add surveys a source and adds its images. Their paths begin with folder, and test says that they are set aside for measuring. Classes are matched
 // by their names. Progress may be nil.
@@ -109,7 +103,7 @@ func (c *Collection) match(classes []string) []int {
 	}
 	for _, class := range classes {
 		label, ok := known[class]
-		if IsUnlabelled(class) {
+		if classname.Unlabelled(class) {
 			label = -1
 		} else if !ok {
 			label, c.Classes = len(c.Classes), append(c.Classes, class)

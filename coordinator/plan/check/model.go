@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"pupil/internal/base/usage"
-	"pupil/internal/cli/workercmd"
 	"pupil/internal/teach/extract"
 	"pupil/internal/zoo/stock"
 	"pupil/internal/zoo/weights"
@@ -47,7 +46,7 @@ func (c Config) features(ctx context.Context, model *weights.Model, all *Collect
 	spec := extract.Choose(model, c.Model, all.side)
 	spec.Size = cmp.Or(c.Size, spec.Size)
 	if c.Remote != nil {
-		return c.Remote(ctx, workercmd.Network(spec), all.Images)
+		return c.Remote(ctx, spec, all.Images)
 	}
 	x, err := extract.Open(ctx, spec)
 	if err != nil {

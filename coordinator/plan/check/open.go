@@ -9,6 +9,7 @@ import (
 
 	"pupil/internal/base/usage"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/imagefile"
 	"pupil/internal/data/source"
 	"pupil/internal/task/tasks"
 )
@@ -33,14 +34,14 @@ func Folder(all dataset.Parts, i int) string {
 // open finds the images to check, says what it understood, and adds the unlabelled ones. The parts must be closed, also after an error.
 func (c Config) open(ctx context.Context) (all parts, err error) {
 	bar := c.Progress("decoding", "clips")
-	o := dataset.SourceOptions{Labels: c.Labels, Columns: c.Columns, Task: c.Task, Assume: c.Assume, Loose: true, Scored: true, Progress: bar.Set}
+	o := source.Options{Labels: c.Labels, Columns: c.Columns, Task: c.Task, Assume: c.Assume, Loose: true, Scored: true, Progress: bar.Set}
 	found, err := tasks.Read(ctx, c.Pictures, o)
 	bar.Close()
 	if err != nil {
 		return nil, usage.Mark(err)
 	}
 	for i, s := range found {
-		s.Smaller(Side)
+		s.Smaller(imagefile.Side)
 		all = append(all, part{s, Folder(found, i), i > 0 && (len(s.Classes) > 0 || len(found[0].Classes) == 0)})
 	}
 	for _, line := range found.Describe()[:1+len(found)] { // the notes follow with the others
@@ -54,11 +55,11 @@ func (c Config) open(ctx context.Context) (all parts, err error) {
 	}
 	bar = c.Progress("decoding", "unlabelled clips")
 	defer bar.Close()
-	more, err := dataset.OpenParts(ctx, c.Unlabelled, dataset.SourceOptions{Labels: source.None, Progress: bar.Set})
+	more, err := dataset.OpenParts(ctx, c.Unlabelled, source.Options{Labels: source.None, Progress: bar.Set})
 	if err != nil {
 		return all, usage.Mark(err)
 	}
-	more[0].Smaller(Side)
+	more[0].Smaller(imagefile.Side)
 	return append(all, part{more[0], filepath.ToSlash(more[0].Place), false}), nil
 }
 

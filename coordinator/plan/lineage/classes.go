@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"pupil/internal/base/subset"
+	"pupil/internal/data/classname"
 	"pupil/internal/data/dataset"
-	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
@@ -30,7 +30,7 @@ func Extend(old, given []string, replace bool) []string {
 	if replace {
 		old = subset.Without(old, subset.Without(old, given))
 	}
-	return slices.Concat(old, slices.DeleteFunc(subset.Without(given, old), source.IsUnlabelled))
+	return slices.Concat(old, slices.DeleteFunc(subset.Without(given, old), classname.Unlabelled))
 }
 
 // Unseen returns the classes or tags that no image is labelled with.

@@ -71,7 +71,7 @@ func has(path ...string) bool {
 
 // lastRun looks near a job's folder and the current one for the run that has last finished on the job's images.
 func lastRun(ctx context.Context, folder string) (last string, err error) {
-	spec, err := job.LoadWith(filepath.Join(folder, jobFile), nil)
+	spec, err := job.Load(filepath.Join(folder, jobFile), nil)
 	if err != nil {
 		return "", err
 	}

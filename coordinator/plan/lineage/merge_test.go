@@ -11,6 +11,7 @@ import (
 	"pupil/internal/data/imagefile"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/site"
+	"pupil/internal/data/source"
 	"pupil/internal/task/number"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testscene"
@@ -29,7 +30,7 @@ const large = 100
 
 // open makes a source of files with numbered scenes, and of a table of tags if there is one.
 func open(t *testing.T, scenes map[string]int, tags string) *dataset.Source {
-	folder, o := t.TempDir(), dataset.SourceOptions{Loose: true}
+	folder, o := t.TempDir(), source.Options{Loose: true}
 	for name, scene := range scenes {
 		testfile.Write(t, filepath.Join(folder, name), testscene.View{Scene: scene, Side: 32 + scene/large*800}.PNG(t))
 	}

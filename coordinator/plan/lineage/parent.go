@@ -12,7 +12,7 @@ import (
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/exemplar"
 	"pupil/internal/data/partition"
-	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
 	"pupil/internal/job"
 	"pupil/internal/job/learned"
 	"pupil/internal/job/refit"
@@ -100,15 +100,15 @@ func openRun(ctx context.Context, run, jobFolder string) (*Parent, error) {
 	p.relocate(ctx, filepath.Join(run, ".."))
 	p.relocate(ctx, jobFolder)
 	if p.Gone = p.openImages(ctx); p.Gone != nil { // a run need not have exemplars
-		p.Train, _ = openDataset(ctx, filepath.Join(run, exemplar.Folder, source.SplitTrain))
-		p.Test, _ = openDataset(ctx, filepath.Join(run, exemplar.Folder, source.SplitTest))
+		p.Train, _ = openDataset(ctx, filepath.Join(run, exemplar.Folder, splitname.Train))
+		p.Test, _ = openDataset(ctx, filepath.Join(run, exemplar.Folder, splitname.Test))
 	}
 	return p, ctx.Err()
 }
 
 // relocate takes the places of images and networks from the job in a folder, if that has the student's images.
 func (p *Parent) relocate(ctx context.Context, folder string) {
-	now, err := job.LoadWith(filepath.Join(folder, jobFile), nil)
+	now, err := job.Load(filepath.Join(folder, jobFile), nil)
 	if err != nil || now.Dataset.Train == p.Spec.Dataset.Train {
 		return
 	}

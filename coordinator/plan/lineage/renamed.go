@@ -8,9 +8,9 @@ import (
 	"pupil/internal/base/parallel"
 	"pupil/internal/base/subset"
 	"pupil/internal/base/system"
+	"pupil/internal/data/classname"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/partition"
-	"pupil/internal/data/source"
 )
 
 // Names returns what some of the parent's classes are called in the update.
@@ -26,7 +26,7 @@ func (p *Parent) Names(classes []string) []string {
 // class's images, and on hardly any other labelled image of the parent.
 func (p *Parent) FindRenamed(ctx context.Context, parts dataset.Parts) (partition.Renames, error) {
 	had, given := p.Classes(), parts[0].Classes
-	missing, added := subset.Without(had, given), slices.DeleteFunc(subset.Without(given, had), source.IsUnlabelled)
+	missing, added := subset.Without(had, given), slices.DeleteFunc(subset.Without(given, had), classname.Unlabelled)
 	if len(missing) == 0 || len(added) == 0 {
 		return nil, nil
 	}

@@ -154,13 +154,10 @@ func (w *brief) fromYOLOX() {
 	if w.coreMinutes() >= threshold.ThoroughMinutes && w.Previous == nil {
 		w.ladder = slices.Insert(w.ladder, 0, w.thorough(w.ladder[0]))
 	}
-	if w.coreMinutes() >= LavishMinutes && w.Previous == nil && !w.Small {
+	if w.coreMinutes() >= threshold.LavishMinutes && w.Previous == nil && !w.Small {
 		w.ladder = slices.Insert(w.ladder, 0, w.lavish(w.ladder[0]))
 	}
 }
-
-// LavishMinutes are those of all cores together from which a detector's images should be packed with twice the pixels that their objects call for.
-const LavishMinutes = threshold.LavishMinutes
 
 func (w Requirements) coreMinutes() float64 {
 	return w.Minutes * float64(max(1, w.Workers)*max(1, w.Threads))

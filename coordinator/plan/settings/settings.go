@@ -148,8 +148,8 @@ func beside(ctx context.Context, file string) (Flags, error) {
 // inForce returns the overrides that were written into a job file, without those that its owner has edited since.
 func inForce(file string, overrides []string) (still []string) {
 	for i, o := range overrides {
-		with, err := job.LoadWith(file, overrides[i:])
-		without, _ := job.LoadWith(file, overrides[i+1:])
+		with, err := job.Load(file, overrides[i:])
+		without, _ := job.Load(file, overrides[i+1:])
 		if err == nil && reflect.DeepEqual(with, without) {
 			still = append(still, o)
 		}

@@ -26,7 +26,7 @@ func load(t *testing.T, folder string, overrides ...string) (string, *job.Spec) 
 	t.Helper()
 	file := filepath.Join(folder, "job.yaml")
 	testfile.Write(t, file, []byte(jobText))
-	spec, err := job.LoadWith(file, overrides)
+	spec, err := job.Load(file, overrides)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"pupil/internal/base/subset"
 	"pupil/internal/net/graph"
 )
 
@@ -107,7 +108,7 @@ func (s *Survey) filter(p plan, o *graph.Op) int {
 
 // share is the part of the teacher's multiply-adds that a plan keeps.
 func (s *Survey) share(p plan) float64 {
-	kept, _ := s.cost(p, indices(len(s.net.Ops)))
+	kept, _ := s.cost(p, subset.All(len(s.net.Ops)))
 	return float64(max(1, kept)) / float64(max(1, MultiplyAdds(s.net)))
 }
 
@@ -127,7 +128,7 @@ func (s *Survey) weights(p plan, ops []int) (n int) {
 // mostWeights is how many weights a cut may keep. Multiply-adds say little about a network that has most of its weights in a dense layer on a flattened map
 // and the layers after it. So there the share holds for the weights too, as far as those layers can be cut.
 func (s *Survey) mostWeights(share float64) int {
-	ops := indices(len(s.net.Ops))
+	ops := subset.All(len(s.net.Ops))
 	all := s.weights(s.whole(), ops)
 	most := all - s.shed
 	if at := slices.IndexFunc(s.net.Ops, func(o graph.Op) bool { return flattening(s.net, o) }); at >= 0 && 2*s.weights(s.whole(), ops[at:]) > all {
@@ -151,7 +152,7 @@ func (s *Survey) allot(share float64) (plan, error) {
 		excess := (s.share(p) - share) * float64(MultiplyAdds(s.net))
 		p, more = s.cheapestCut(p, func(next plan, ops []int, damage float64) float64 { return s.price(p, next, ops, damage, excess) })
 	}
-	all, most := indices(len(s.net.Ops)), s.mostWeights(share)
+	all, most := subset.All(len(s.net.Ops)), s.mostWeights(share)
 	for more := true; more && s.weights(p, all) > most; {
 		excess := s.weights(p, all) - most
 		p, more = s.cheapestCut(p, func(next plan, ops []int, damage float64) float64 {

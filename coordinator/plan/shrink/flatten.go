@@ -3,6 +3,7 @@ package shrink
 import (
 	"slices"
 
+	"pupil/internal/base/subset"
 	"pupil/internal/net/graph"
 )
 
@@ -48,7 +49,7 @@ func addOverPieces(b *graph.Builder, linear graph.Op, pieces []piece) {
 	out, first, sum := b.Values[linear.Out], 0, 0
 	for i, p := range pieces {
 		in, o := b.Values[p.value], linear
-		rows := indices(in.Len())
+		rows := subset.All(in.Len())
 		for j := range rows {
 			if rows[j] = first + j; p.planar {
 				rows[j] = first + j%in.C*in.H*in.W + j/in.C
@@ -56,7 +57,7 @@ func addOverPieces(b *graph.Builder, linear graph.Op, pieces []piece) {
 		}
 		first += in.Len()
 		o.Type, o.In, o.Act, o.Window = graph.Conv, []int{p.value}, "", graph.Window{Size: in.H, Columns: in.W, Stride: 1}
-		o.Weight = holding(o.Weight, asMatrix(o.Weight.Data, out.C).pick(rows, indices(out.C)).data, out.C, in.C, in.H, in.W)
+		o.Weight = holding(o.Weight, asMatrix(o.Weight.Data, out.C).pick(rows, subset.All(out.C)).data, out.C, in.C, in.H, in.W)
 		if i == 0 {
 			sum = b.Op(o, out)
 			continue

@@ -66,14 +66,6 @@ func scaled(x []float32, by float32) []float32 {
 	return x
 }
 
-func indices(n int) []int {
-	list := make([]int, n)
-	for i := range list {
-		list[i] = i
-	}
-	return list
-}
-
 // algebra multiplies matrices on several threads.
 type algebra struct{ ws *kernel.Workspace }
 

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"pupil/internal/base/subset"
 	"pupil/internal/kernel"
 	"pupil/internal/net/graph"
 )
@@ -42,7 +43,7 @@ func (s *Survey) gather(ctx context.Context, images [][]float32, step func()) er
 	err := all.each(ctx, images, func(image int, value func(int) []float32) {
 		for _, v := range values {
 			shape := s.net.Values[v]
-			x := asMatrix(value(v), shape.C).pick(pixels(shape, momentPixels, image), indices(shape.C))
+			x := asMatrix(value(v), shape.C).pick(pixels(shape, momentPixels, image), subset.All(shape.C))
 			sound = sound && finite(x.data)
 			s.moments[v].add(a, x)
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"pupil/internal/base/subset"
 	"pupil/internal/net/graph"
 )
 
@@ -11,7 +12,7 @@ import (
 func (s *Survey) channels(p plan, value int) (kept, cut []int) {
 	first := 0
 	for _, run := range s.spans[value] {
-		order := indices(run.channels)
+		order := subset.All(run.channels)
 		if run.set >= 0 {
 			order = s.sets[run.set].order
 		}
@@ -41,7 +42,7 @@ func (s *Survey) narrow(p plan) *graph.Graph {
 		inputs, _ := s.channels(p, o.In[0])
 		outputs, _ := s.channels(p, o.Out)
 		weights, shape := asMatrix(o.Weight.Data, out.C), slices.Clone(o.Weight.Shape)
-		rows := indices(weights.rows)
+		rows := subset.All(weights.rows)
 		if shape[0] = len(outputs); dense(*o) {
 			shape[1] = len(inputs)
 			rows = rows[:weights.rows/in.C*len(inputs)]

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"pupil/internal/base/subset"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/net/graph"
 )
@@ -80,7 +81,7 @@ func (s *Survey) rank(ctx context.Context, set *channelSet) error {
 	for _, r := range set.readers {
 		readers = append(readers, s.newElimination(r, set.widths[0]))
 	}
-	left := indices(set.widths[0])
+	left := subset.All(set.widths[0])
 	set.order, set.lost = make([]int, len(left)), make([]float64, len(left)+1)
 	for len(left) > 0 && ctx.Err() == nil {
 		gains := make([]float64, len(left)/set.unit)

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"pupil/internal/base/subset"
 	"pupil/internal/kernel"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
@@ -44,7 +45,7 @@ func (p *part) each(ctx context.Context, inputs [][]float32, visit func(image in
 	var run *infer.Inference
 	n, size := min(p.batch, len(inputs)), p.shapes[0].Len()
 	if len(p.wanted) > 0 {
-		if run, err = infer.New(p.frozen, infer.Config{Batch: n, Values: p.wanted, Slots: p.slots}); err != nil {
+		if run, err = infer.New(p.frozen, infer.Config{Batch: n, Values: p.wanted, Places: p.slots}); err != nil {
 			return err
 		}
 		defer run.Close()
@@ -100,7 +101,7 @@ func redirect(g *graph.Graph, from, to int) {
 // pixels returns up to n pixels of a map, which are spread evenly by the golden ratio and differ from image to image.
 func pixels(s graph.Shape, n, image int) []int {
 	all := s.H * s.W
-	list := indices(min(n, all))
+	list := subset.All(min(n, all))
 	for i := range list {
 		from, to := i*all/len(list), (i+1)*all/len(list)
 		_, offset := math.Modf(float64(float64(image*len(list)+i) * math.Phi))

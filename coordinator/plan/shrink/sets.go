@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/internal/base/subset"
 	"pupil/internal/net/graph"
 )
 
@@ -52,7 +53,7 @@ func (t ties) hold(why string, values ...int) {
 // tie follows the channels through the network.
 func (s *Survey) tie() ties {
 	g, features := s.net, s.net.Value(graph.Pooled)
-	t := ties{parent: indices(len(g.Values)), held: make([]string, len(g.Values))}
+	t := ties{parent: subset.All(len(g.Values)), held: make([]string, len(g.Values))}
 	for v := range g.Values {
 		t.sources = append(t.sources, []int{v})
 	}
@@ -138,7 +139,7 @@ func (s *Survey) candidates(t ties) []*channelSet {
 					continue
 				}
 				if byRoot[root] == nil {
-					byRoot[root] = &channelSet{unit: 1, order: indices(channels)}
+					byRoot[root] = &channelSet{unit: 1, order: subset.All(channels)}
 				}
 				set := byRoot[root]
 				if set.ops == nil || set.ops[len(set.ops)-1] != i {

@@ -9,6 +9,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"pupil/internal/base/subset"
 	"pupil/internal/base/system"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
@@ -91,7 +92,7 @@ func outline(g *graph.Graph, c Config) *Survey {
 
 // interleaved lists images in bit-reversed order. Some steps take only the first or the last ones, which must be a fair sample even of sorted images.
 func interleaved(images []float32, size int) (list [][]float32) {
-	order := indices(len(images) / size)
+	order := subset.All(len(images) / size)
 	slices.SortFunc(order, func(a, b int) int { return cmp.Compare(bits.Reverse(uint(a)), bits.Reverse(uint(b))) })
 	for _, i := range order {
 		list = append(list, images[i*size:][:size])

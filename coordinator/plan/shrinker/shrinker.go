@@ -167,6 +167,3 @@ func SameSpace(ctx context.Context, network, teacher string) (bool, error) {
 	r, err := m.Replaces(ctx, t.Digest)
 	return r != nil || m.Digest == t.Digest, err
 }
-
-// HeadFile is the name of a classifier that has been fitted to a network, in that network's folder.
-const HeadFile = model.HeadFile

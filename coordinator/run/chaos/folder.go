@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"time"
 
 	"pupil/internal/base/sleep"
+	"pupil/internal/ops/netns"
 )
 
 // folder is the bucket of a site on this machine. For root it is a file system of its own in memory, which can be made
@@ -36,7 +36,7 @@ func openFolder(path string, struck bool) (*folder, error) {
 		return b, err
 	}
 	sweepMounts()
-	_, err := execute("mount", "-t", "tmpfs", mountPrefix+strconv.Itoa(os.Getpid()), path)
+	_, err := netns.Output("mount", "-t", "tmpfs", mountPrefix+strconv.Itoa(os.Getpid()), path)
 	b.mounted = err == nil
 	return b, err
 }
@@ -51,7 +51,7 @@ func sweepMounts() {
 		words := strings.Fields(line)
 		number, ours := strings.CutPrefix(words[0], mountPrefix)
 		if pid, err := strconv.Atoi(number); ours && err == nil && !alive(pid) {
-			_, _ = execute("umount", "-l", words[1]) // it harms nobody
+			_, _ = netns.Output("umount", "-l", words[1]) // it harms nobody
 		}
 	}
 }
@@ -64,7 +64,7 @@ func (b *folder) close() error {
 		return nil
 	}
 	b.mounted = false
-	_, err := execute("umount", "-l", b.path)
+	_, err := netns.Output("umount", "-l", b.path)
 	return err
 }
 
@@ -103,13 +103,13 @@ func (b *folder) restore(k Kind) error {
 func (b *folder) remount(options string) error {
 	b.remounting.Lock()
 	defer b.remounting.Unlock()
-	_, err := execute("mount", "-o", "remount,"+options, b.path)
+	_, err := netns.Output("mount", "-o", "remount,"+options, b.path)
 	return err
 }
 
 // fill leaves the file system no more room than what is used.
 func (b *folder) fill() error {
-	out, err := execute("df", "-Pk", b.path)
+	out, err := netns.Output("df", "-Pk", b.path)
 	if err != nil {
 		return err
 	}
@@ -152,15 +152,6 @@ func again(ctx context.Context, try func() error) error {
 			return err
 		}
 	}
-}
-
-// execute runs a program and returns what it has written.
-func execute(argv ...string) (string, error) {
-	out, err := exec.Command(argv[0], argv[1:]...).CombinedOutput()
-	if err != nil {
-		return "", fmt.Errorf("%s: %w: %s", strings.Join(argv, " "), err, strings.TrimSpace(string(out)))
-	}
-	return string(out), nil
 }
 
 // canFillFolder says whether this process may: root needs to mount file systems, since it writes where nobody may, and others

@@ -370,7 +370,7 @@ func (s *site) awaitEnd(ctx context.Context, p *progress) error {
 func (s *site) auditRun(ctx context.Context, spec *job.Spec, d *api.Detail) (*audit.Report, error) {
 	l := audit.Ledger{Run: runName, Committed: d.Committed}
 	for _, x := range d.Spans {
-		l.Spans = append(l.Spans, audit.Span{Generation: x.Generation, From: x.From, To: x.To})
+		l.Spans = append(l.Spans, cluster.Span{Generation: x.Generation, From: x.From, To: x.To})
 	}
 	r, err := audit.Run(ctx, spec, l)
 	if err == nil {

@@ -10,8 +10,8 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/audit"
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/run/local"
 	"pupil/internal/base/usage"
+	"pupil/internal/evaluate"
 	"pupil/internal/job"
 	"pupil/internal/job/refit"
 	"pupil/internal/job/wire"
@@ -36,7 +36,7 @@ func OfRun(ctx context.Context, c *api.Client, run string) (spec *job.Spec, l au
 		}
 	}
 	for _, s := range d.Spans {
-		l.Spans = append(l.Spans, audit.Span{Generation: s.Generation, From: s.From, To: s.To})
+		l.Spans = append(l.Spans, cluster.Span{Generation: s.Generation, From: s.From, To: s.To})
 	}
 	return spec, l, nil
 }
@@ -77,7 +77,7 @@ func OfFolder(ctx context.Context, folder string) (*job.Spec, audit.Ledger, erro
 	l := audit.Ledger{Run: record.Job}
 	data, err = storage.ReadAll(ctx, b, wire.SummaryName, api.MaxBody)
 	if err == nil {
-		var done local.Summary
+		var done evaluate.Summary
 		err = json.Unmarshal(data, &done)
 		l.Committed = done.Steps
 		if done.PlannedSteps > 0 {

@@ -8,9 +8,9 @@ import (
 	"pupil/internal/teach/dryrun"
 )
 
-// Refusal says why a worker would not take a job whose data and weights can be reached from here, or returns "" if it would. The second argument is ignored.
-func Refusal(ctx context.Context, _, jobFile string, overrides []string) (string, error) {
-	spec, err := job.LoadWith(jobFile, overrides)
+// Refusal says why a worker would not take a job whose data and weights can be reached from here, or returns "" if it would.
+func Refusal(ctx context.Context, jobFile string, overrides []string) (string, error) {
+	spec, err := job.Load(jobFile, overrides)
 	if err != nil {
 		return err.Error(), nil
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"pupil/coordinator/cluster"
+	"pupil/internal/evaluate"
 	"pupil/internal/job"
 	"pupil/internal/job/learned"
 	"pupil/internal/job/wire"
@@ -22,7 +23,7 @@ var ErrUndescribed = errors.New("the checkpoint is from an older version, and it
 
 // Finish evaluates a run that was stopped, or that a cluster has made. summary is that of Run, or what the cluster says of it. The student
 // of a run that was stopped is that of its best checkpoint, or of the newest where none was judged.
-func Finish(ctx context.Context, c Config, summary *Summary) (*Summary, error) {
+func Finish(ctx context.Context, c Config, summary *evaluate.Summary) (*evaluate.Summary, error) {
 	c.Resume = true
 	place, err := open(ctx, c, time.Now())
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 )
 
 // evaluate measures the finished student, and says how to go on if that fails.
-func (e *execution) evaluate(ctx context.Context, s *Summary) error {
+func (e *execution) evaluate(ctx context.Context, s *evaluate.Summary) error {
 	s.Student = e.place.student()
 	tested := e.config.Spec.Dataset.Test != ""
 	if tested {
@@ -62,5 +62,5 @@ func (e *execution) report(ctx context.Context, class string) (*evaluate.Report,
 	}
 	status, stop := progress.ReportStatus(show)
 	defer stop()
-	return run.Conclude(ctx, evaluate.EvaluateConfig{Threads: e.config.Workers * e.config.Threads, Cache: cache, Progress: &status})
+	return run.Conclude(ctx, evaluate.Config{Threads: e.config.Workers * e.config.Threads, Cache: cache, Progress: status})
 }

@@ -17,8 +17,8 @@ func (e *execution) hint() string {
 		return c.Hint
 	}
 	words := []string{
-		Quote(c.Program), "run", Quote(c.JobFile), "--workers", strconv.Itoa(c.Workers), "--threads", strconv.Itoa(c.Threads),
-		"--storage", Quote(e.place.where),
+		system.Quote(c.Program), "run", system.Quote(c.JobFile), "--workers", strconv.Itoa(c.Workers), "--threads", strconv.Itoa(c.Threads),
+		"--storage", system.Quote(e.place.where),
 	}
 	if p := e.dataPlane(); p != wire.LocalPlane {
 		words = append(words, "--data-plane", string(p))
@@ -27,13 +27,13 @@ func (e *execution) hint() string {
 		words = append(words, "--min-workers", strconv.Itoa(c.MinWorkers))
 	}
 	if c.WorkerBinary != "" {
-		words = append(words, "--worker-binary", Quote(c.WorkerBinary))
+		words = append(words, "--worker-binary", system.Quote(c.WorkerBinary))
 	}
 	for _, w := range append(c.teacherCache(), c.tracing()...) {
-		words = append(words, Quote(w))
+		words = append(words, system.Quote(w))
 	}
 	for _, o := range c.Overrides {
-		words = append(words, "--set", Quote(o))
+		words = append(words, "--set", system.Quote(o))
 	}
 	return strings.Join(append(words, "--resume"), " ")
 }
@@ -62,6 +62,3 @@ func (c Config) tracing() (words []string) {
 	}
 	return words
 }
-
-// Quote makes a word safe for a shell.
-func Quote(s string) string { return system.Quote(s) }

@@ -22,6 +22,7 @@ import (
 	"pupil/coordinator/stage"
 	"pupil/internal/base/pause"
 	"pupil/internal/base/system"
+	"pupil/internal/evaluate"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
 	"pupil/internal/ops/phases"
@@ -84,7 +85,7 @@ func (f *Failure) Error() string {
 // Run runs a job to its end. A close of stop lets it finish its step, save a checkpoint and end; the end of ctx ends
 // it at once. The Summary's outcome is "finished" or "stopped"; a run that failed gives a *Failure. When training is done
 // and only its evaluation failed or was interrupted, there are a Summary and an error.
-func Run(ctx context.Context, c Config, stop <-chan struct{}) (*Summary, error) {
+func Run(ctx context.Context, c Config, stop <-chan struct{}) (*evaluate.Summary, error) {
 	if c.Spec.Pack != nil && !c.Spec.Trains() {
 		return nil, refuse("pack requires a cluster (coordinator submit); on one machine, use pupil data import")
 	}
@@ -162,7 +163,7 @@ func Run(ctx context.Context, c Config, stop <-chan struct{}) (*Summary, error) 
 }
 
 // summary returns what a finished run has reached, or nil.
-func (r *run) summary(ctx context.Context, name string) (*Summary, error) {
+func (r *run) summary(ctx context.Context, name string) (*evaluate.Summary, error) {
 	data, err := storage.ReadAll(ctx, r.bucket, name, 1<<20)
 	if errors.Is(err, storage.ErrNotFound) {
 		return nil, nil
@@ -170,7 +171,7 @@ func (r *run) summary(ctx context.Context, name string) (*Summary, error) {
 	if err != nil {
 		return nil, err
 	}
-	var s Summary
+	var s evaluate.Summary
 	if err := json.Unmarshal(data, &s); err != nil {
 		return nil, fmt.Errorf("%s in %s: %w", name, r.where, err)
 	}
@@ -191,7 +192,7 @@ type execution struct {
 	pacer    *pacer
 }
 
-func (e *execution) run(ctx context.Context, stop <-chan struct{}) (*Summary, error) {
+func (e *execution) run(ctx context.Context, stop <-chan struct{}) (*evaluate.Summary, error) {
 	broker, err := control.StartBroker(control.BrokerOptions{})
 	if err != nil {
 		return nil, err
@@ -227,7 +228,7 @@ func (e *execution) run(ctx context.Context, stop <-chan struct{}) (*Summary, er
 }
 
 // train starts the workers, submits the run and waits for its end.
-func (e *execution) train(ctx context.Context, broker *control.Broker, log *raftlog.Log, stop <-chan struct{}) (*Summary, error) {
+func (e *execution) train(ctx context.Context, broker *control.Broker, log *raftlog.Log, stop <-chan struct{}) (*evaluate.Summary, error) {
 	finished, err := e.submit(ctx, log)
 	if finished != nil || err != nil {
 		return finished, err
@@ -292,7 +293,7 @@ func (e *execution) train(ctx context.Context, broker *control.Broker, log *raft
 
 // submit gives the run to the coordinator: a new one, or one that its log knows already. Of one whose training has
 // finished it returns the summary; only the evaluation is missing.
-func (e *execution) submit(ctx context.Context, log *raftlog.Log) (finished *Summary, err error) {
+func (e *execution) submit(ctx context.Context, log *raftlog.Log) (finished *evaluate.Summary, err error) {
 	sub := e.submission()
 	if err := e.findCheckpoint(ctx, &sub); err != nil {
 		return nil, err
@@ -317,7 +318,7 @@ func (e *execution) submission() cluster.Submission {
 }
 
 // finished is the summary of a run whose training ended in an earlier start.
-func (e *execution) finished(ctx context.Context, state *cluster.State, r *cluster.Run) (*Summary, error) {
+func (e *execution) finished(ctx context.Context, state *cluster.State, r *cluster.Run) (*evaluate.Summary, error) {
 	e.config.Display.Notice("training has already finished")
 	if s, err := e.place.summary(ctx, trainedName); s != nil || err != nil {
 		return s, err
@@ -347,12 +348,12 @@ func (e *execution) findCheckpoint(ctx context.Context, sub *cluster.Submission)
 }
 
 // conclude turns the end of a run into a summary or a failure.
-func (e *execution) conclude(s control.Status) (*Summary, error) {
+func (e *execution) conclude(s control.Status) (*evaluate.Summary, error) {
 	if s.Phase == cluster.Failed {
 		return nil, &Failure{Reason: s.Reason, Step: s.Step, Hint: e.hint()}
 	}
 	c := e.config
-	out := &Summary{
+	out := &evaluate.Summary{
 		Job: c.Spec.Name, Outcome: string(s.Phase), Steps: s.Step, TotalSteps: s.Total, Workers: c.Workers, Threads: c.Threads,
 		Seconds: e.progress.seconds(), ImagesPerSecond: e.progress.imagesPerSecond(),
 		SkippedImages: e.progress.skipped, SaturatedValues: e.progress.saturated,

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"pupil/coordinator/raftlog"
+	"pupil/internal/base/system"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
 )
@@ -121,7 +122,7 @@ func TestQuote(t *testing.T) {
 	for in, want := range map[string]string{
 		"runs/one": "runs/one", "seed=3": "seed=3", "a b": "'a b'", "": "''", "it's": `'it'\''s'`, "x;y": "'x;y'",
 	} {
-		if got := Quote(in); got != want {
+		if got := system.Quote(in); got != want {
 			t.Errorf("Quote(%q) = %s, want %s", in, got, want)
 		}
 	}

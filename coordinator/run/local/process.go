@@ -45,7 +45,7 @@ func startProcess(ctx context.Context, binary, id, logs string, env, args []stri
 	p.logged, _ = p.log.Seek(0, io.SeekEnd) // with 0, their last words may be taken for this one's
 	p.kills = system.CountKills()
 	p.cmd = exec.CommandContext(ctx, binary, args...)
-	p.cmd.Env = append(WorkerEnvironment(), env...)
+	p.cmd.Env = append(workercmd.Environment(), env...)
 	p.cmd.Stdout, p.cmd.Stderr = p.log, p.log
 	p.cmd.SysProcAttr = system.OwnGroup()
 	p.cmd.Cancel = func() error { return p.life.Close() }
@@ -61,10 +61,6 @@ func startProcess(ctx context.Context, binary, id, logs string, env, args []stri
 	p.release = pause.Include(p.cmd.Process.Pid)
 	return p, nil
 }
-
-// WorkerEnvironment is this process's environment without the name of its configuration file, whose keys a worker does
-// not know.
-func WorkerEnvironment() []string { return workercmd.Environment() }
 
 // wait returns when the process has ended, with how it ended in words. again is false for one that ended as it should, and for
 // one that was used in a wrong way: another one would be, too.

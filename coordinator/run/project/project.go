@@ -20,7 +20,6 @@ import (
 	"strings"
 
 	"pupil/coordinator/plan"
-	"pupil/coordinator/run/local"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/front"
 	"pupil/internal/base/system"
@@ -211,9 +210,9 @@ func (p *Project) Close() {
 // updateCommand continues the folder's student with the images that train was given.
 func (p *Project) updateCommand() string {
 	c := p.config
-	words := []string{front.Called(front.Coordinator), "update", local.Quote(c.Folder), local.Quote(location.Redact(c.Pictures))}
+	words := []string{front.Called(front.Coordinator), "update", system.Quote(c.Folder), system.Quote(location.Redact(c.Pictures))}
 	for _, flag := range ImageFlags(c) {
-		words = append(words, flag[0], local.Quote(location.Redact(flag[1])))
+		words = append(words, flag[0], system.Quote(location.Redact(flag[1])))
 	}
 	return strings.Join(words, " ")
 }

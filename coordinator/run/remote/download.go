@@ -11,9 +11,9 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
-	"pupil/coordinator/run/local"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
+	"pupil/internal/evaluate"
 	"pupil/internal/job"
 	"pupil/internal/job/refit"
 	"pupil/internal/job/wire"
@@ -26,12 +26,8 @@ import (
 )
 
 // Download copies a run's results into a folder. The summary goes last, so a folder that has one is complete.
-func (c Client) Download(ctx context.Context, name, folder string) (*local.Summary, error) {
-	return c.DownloadAs(ctx, name, folder, nil)
-}
-
-// DownloadAs is Download for a run of a job on this machine, which the folder then names in place of the uploaded one.
-func (c Client) DownloadAs(ctx context.Context, name, folder string, here *job.Spec) (*local.Summary, error) {
+// here is the run's job on this machine, which the folder then names in place of the uploaded one. It may be nil.
+func (c Client) Download(ctx context.Context, name, folder string, here *job.Spec) (*evaluate.Summary, error) {
 	from, began := c.Results(name), time.Now()
 	listed, record, err := c.finishedRun(ctx, name)
 	if err != nil {
@@ -176,12 +172,12 @@ func checkVacant(ctx context.Context, folder storage.Bucket, run *wire.Record) e
 }
 
 // summaryOf reads a run's summary, and makes its paths those of a folder.
-func summaryOf(ctx context.Context, run storage.Bucket, folder string) (*local.Summary, error) {
+func summaryOf(ctx context.Context, run storage.Bucket, folder string) (*evaluate.Summary, error) {
 	data, err := storage.ReadAll(ctx, run, wire.SummaryName, api.MaxBody)
 	if err != nil {
 		return nil, err
 	}
-	var s local.Summary
+	var s evaluate.Summary
 	if err := json.Unmarshal(data, &s); err != nil {
 		return nil, fmt.Errorf("%s in %s: %w", wire.SummaryName, run.URL(), err)
 	}
@@ -202,8 +198,8 @@ func jsonText(s string) []byte {
 }
 
 // bareSummary has what the cluster knows of a run that has no summary.
-func bareSummary(listed *api.Detail, record *wire.Record, folder string) (*local.Summary, error) {
-	s := &local.Summary{Job: record.Job, Outcome: string(cluster.Finished), JobDigest: record.Digest, Version: record.Version, Folder: folder}
+func bareSummary(listed *api.Detail, record *wire.Record, folder string) (*evaluate.Summary, error) {
+	s := &evaluate.Summary{Job: record.Job, Outcome: string(cluster.Finished), JobDigest: record.Digest, Version: record.Version, Folder: folder}
 	if listed != nil {
 		s.Steps, s.TotalSteps, s.WeightsSHA256, s.Ended = listed.Step, listed.Step, listed.Weights, listed.Since
 		s.Loss, s.MutualInformation = listed.Loss, listed.MutualInformation

@@ -16,12 +16,11 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/plan"
-	"pupil/coordinator/plan/check"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
-	"pupil/internal/cli/workercmd"
 	"pupil/internal/data/classname"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/imagefile"
 	"pupil/internal/data/source"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
@@ -59,7 +58,7 @@ func (x *Extraction) Run(ctx context.Context, images string) (*api.Run, storage.
 	if InBucket(images) {
 		return x.packFirst(ctx, images)
 	}
-	s, err := dataset.OpenSourceWith(ctx, images, dataset.SourceOptions{Labels: source.None})
+	s, err := dataset.OpenSource(ctx, images, source.Options{Labels: source.None})
 	if err != nil {
 		return nil, nil, usage.Mark(err)
 	}
@@ -67,7 +66,7 @@ func (x *Extraction) Run(ctx context.Context, images string) (*api.Run, storage.
 	for _, note := range append(source.Unread(s.Others), s.Notes...) {
 		x.Client.Notice("note: " + note)
 	}
-	s.Smaller(check.Side) // as init does, so that its jobs find these features
+	s.Smaller(imagefile.Side) // as init does, so that its jobs find these features
 	s.Classes = x.Classes
 	return x.execute(ctx, "", s)
 }
@@ -102,12 +101,12 @@ func openPacked(ctx context.Context, place string) (url string, d *dataset.Datas
 }
 
 // Features is check.Config.Remote.
-func (x *Extraction) Features(ctx context.Context, n workercmd.Network, images []dataset.Image) ([]float32, error) {
+func (x *Extraction) Features(ctx context.Context, n feature.Spec, images []dataset.Image) ([]float32, error) {
 	s := &dataset.Source{Place: "the images", Images: slices.Clone(images)}
 	for i := range s.Images { // of several classes, so their names may be equal
 		s.Images[i].Name, s.Images[i].Label = fmt.Sprint(i, path.Ext(images[i].Name)), -1
 	}
-	x.Network = feature.Spec(n)
+	x.Network = n
 	_, run, err := x.execute(ctx, "", s)
 	if err != nil {
 		return nil, err

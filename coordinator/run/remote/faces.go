@@ -121,7 +121,7 @@ func zipPhotos(ctx context.Context, round plan.FaceRound, path string) (images i
 	defer func() { err = errors.Join(err, archive.Close(), file.Close()) }()
 	for size := int64(0); images < min(len(round.Images), most) && size < round.Bytes; images++ {
 		data, err := round.Images[images].Read(ctx)
-		if errors.Is(err, dataset.ErrImage) {
+		if errors.Is(err, source.ErrImage) {
 			continue
 		} else if err != nil {
 			return 0, err

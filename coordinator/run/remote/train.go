@@ -14,9 +14,9 @@ import (
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/plan"
 	"pupil/coordinator/plan/settings"
-	"pupil/coordinator/run/local"
 	"pupil/coordinator/run/project"
 	"pupil/internal/base/usage"
+	"pupil/internal/evaluate"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
 	"pupil/internal/ops/phases"
@@ -86,7 +86,7 @@ func standIn(url string) (string, error) {
 }
 
 // Complete does whatever the training still lacks: the job, the run or the download.
-func (t *Training) Complete(ctx context.Context, client Client) (*local.Summary, error) {
+func (t *Training) Complete(ctx context.Context, client Client) (*evaluate.Summary, error) {
 	t.client = client.withLease()
 	defer t.client.Release(ctx)
 	p, folder := t.project, t.options.Job.Folder
@@ -135,7 +135,7 @@ func (t *Training) Complete(ctx context.Context, client Client) (*local.Summary,
 	if InBucket(folder) { // whose readers do not have this machine's files
 		spec = nil
 	}
-	s, err := t.client.DownloadAs(ctx, t.name, folder, spec)
+	s, err := t.client.Download(ctx, t.name, folder, spec)
 	if err != nil {
 		return nil, err
 	}
@@ -161,7 +161,7 @@ func (t *Training) recordLeftOut(ctx context.Context, results storage.Bucket) er
 // check returns an error unless the flags and images are those that the folder's job was made from.
 func (t *Training) check(ctx context.Context) error {
 	c := t.options.Job
-	if spec, err := job.LoadWith(t.project.JobFile(), nil); err == nil && spec.Pack != nil && (spec.Pack.Labels != c.Labels || spec.Pack.Unlabelled != c.Unlabelled) {
+	if spec, err := job.Load(t.project.JobFile(), nil); err == nil && spec.Pack != nil && (spec.Pack.Labels != c.Labels || spec.Pack.Unlabelled != c.Unlabelled) {
 		return fmt.Errorf("%s was started with other --labels or --unlabelled; repeat the first flags to continue, or choose another folder", location.Redact(c.Folder))
 	}
 	return t.project.Check(ctx)
@@ -178,7 +178,7 @@ func (t *Training) job(ctx context.Context, known *api.Detail) (*job.Spec, error
 			return nil, err
 		}
 	}
-	spec, err := job.LoadWith(p.JobFile(), t.options.Overrides)
+	spec, err := job.Load(p.JobFile(), t.options.Overrides)
 	return spec, usage.Mark(err)
 }
 

@@ -13,9 +13,6 @@ import (
 	"pupil/internal/base/system"
 )
 
-// FewLabels is the number of labels from which on a class no longer needs its name to be known.
-const FewLabels = sorter.FewLabels
-
 // sorted is the result of one sorting. It is immutable.
 type sorted struct {
 	edits, extractions int                // of the album, when it began

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"pupil/coordinator/studio/sorter"
 	"pupil/internal/base/random"
 	"pupil/internal/learn/confidence"
 )
@@ -102,7 +103,7 @@ func (v view) spare(sum Sum, label int, left []int) bool {
 	if label < 0 {
 		return true
 	}
-	if left[label] <= FewLabels || v.reserved != nil && v.reserved(sum) {
+	if left[label] <= sorter.FewLabels || v.reserved != nil && v.reserved(sum) {
 		return false
 	}
 	left[label]--

@@ -17,7 +17,7 @@ import (
 // NeedsWords reports whether some class has too few labels to be known by them alone.
 func (l *Listing) NeedsWords() bool {
 	counts, unsorted := l.Counts()
-	return len(counts) > 1 && len(counts) <= sorter.MaxClasses && unsorted > 0 && slices.Min(counts) < FewLabels
+	return len(counts) > 1 && len(counts) <= sorter.MaxClasses && unsorted > 0 && slices.Min(counts) < sorter.FewLabels
 }
 
 // WordsIdle reports whether the names of the classes with few labels are known to fit no image.

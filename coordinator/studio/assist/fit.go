@@ -12,9 +12,10 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/base/system"
 	"pupil/internal/data/target"
+	"pupil/internal/model"
+	"pupil/internal/task/boxes"
 	"pupil/internal/task/detector"
 	"pupil/internal/task/prelabel"
-	"pupil/internal/teach/extract"
 )
 
 // Limits on the number of annotated images.
@@ -33,20 +34,20 @@ type fit struct {
 	network *network
 	guesser prelabel.Guesser // nil: neither the classes' names nor the annotations give a model
 	ballot  *ballot          // reclassifies the guesser's boxes; nil: their classes are final
-	found   map[album.Sum][]prelabel.Found
+	found   map[album.Sum][]boxes.Found
 }
 
 // refit fits a guesser to the folder. It prompts the detector with the classes' names, unless the annotations show that the names fail; then it fits the
 // teacher's features to the annotated boxes. A network's error is stored in that network's field failure.
 func (a *Assistant) refit(ctx context.Context, folder Folder, edits int) *fit {
-	f := &fit{edits: edits, classes: folder.Classes, found: map[album.Sum][]prelabel.Found{}}
+	f := &fit{edits: edits, classes: folder.Classes, found: map[album.Sum][]boxes.Found{}}
 	if len(folder.Classes) == 0 || !slices.ContainsFunc(folder.Images, func(m Image) bool { return m.Boxes == nil }) {
 		return f
 	}
 	annotated := choose(folder)
 	if folder.Words && a.detector.usable() {
 		switch err := a.fitWords(ctx, f, folder, annotated); {
-		case errors.Is(err, extract.ErrWords): // other names may do
+		case errors.Is(err, model.ErrWords): // other names may do
 			f.refusal = plain.Short(err.Error())
 		case err != nil:
 			a.detector.failure = err
@@ -117,7 +118,7 @@ func (a *Assistant) addNamer(ctx context.Context, f *fit, folder Folder, head *d
 		return
 	}
 	f.warning = plain.Short(fmt.Sprintf("similar classes may be confused without %s: %v", n.name(), err))
-	if !errors.Is(err, extract.ErrWords) { // else other names may do
+	if !errors.Is(err, model.ErrWords) { // else other names may do
 		n.failure = err
 	}
 }
@@ -132,7 +133,7 @@ func (a *Assistant) needsWords(ctx context.Context, words prelabel.Words, folder
 			seen = append(seen, m)
 		}
 	}
-	var found [][]prelabel.Found
+	var found [][]boxes.Found
 	for _, m := range subset.Spread(seen, most) {
 		values, err := a.detector.values(ctx, m)
 		if err != nil {

@@ -37,7 +37,7 @@ func Command() *cobra.Command {
 			if err := checkSheet(out, images, views); err != nil {
 				return config.Usage(err)
 			}
-			spec, err := job.LoadWith(args[0], overrides)
+			spec, err := job.Load(args[0], overrides)
 			if err != nil {
 				return config.Usage(err)
 			}

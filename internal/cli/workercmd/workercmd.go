@@ -16,7 +16,6 @@ import (
 
 	"pupil/internal/base/pause"
 	"pupil/internal/base/system"
-	"pupil/internal/learn/feature"
 )
 
 // Find returns the path of the worker's executable: the given one, or else the one next to this program. PATH is not searched, since other
@@ -41,37 +40,31 @@ func Environment() []string {
 	return slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "PUPIL_CONFIG=") })
 }
 
-// Network is a feature.Spec, under the name that check.Config.Remote was released with.
-type Network feature.Spec
-
 // Command is one call of the worker.
 type Command struct {
 	Binary   string // as Find takes it
 	Args     []string
-	Env      []string  // added to Environment
-	Detached bool      // Ctrl-C in the terminal does not reach it, but Ctrl-Z does
-	In       io.Reader // may be nil, like the fields below
-	Out      io.Writer
+	Env      []string          // added to Environment
+	Detached bool              // Ctrl-C in the terminal does not reach it, but Ctrl-Z does
+	Out      io.Writer         // may be nil, like Note
 	Note     func(text string) // gets the worker's notes
 }
 
 // Refusal is the error of a worker that has ended by itself, with a message.
 type Refusal struct {
-	Message  string
-	WrongUse bool
+	Message string
 }
 
 func (r *Refusal) Error() string { return r.Message }
 
 // Run waits for the command to end.
 func (c Command) Run(ctx context.Context) error {
-	const wrongUse = 2 // the exit code
 	binary, err := Find(c.Binary)
 	if err != nil {
 		return err
 	}
 	cmd := exec.CommandContext(ctx, binary, c.Args...)
-	cmd.Env, cmd.Stdin, cmd.Stdout = slices.Concat(Environment(), c.Env, []string{callerVariable + "=coordinator"}), c.In, c.Out
+	cmd.Env, cmd.Stdout = slices.Concat(Environment(), c.Env, []string{callerVariable + "=coordinator"}), c.Out
 	if c.Detached {
 		cmd.SysProcAttr = system.OwnGroup()
 	}
@@ -92,7 +85,7 @@ func (c Command) Run(ctx context.Context) error {
 		if how := kills.Explain(exit, said); how != "" {
 			return fmt.Errorf("the worker %s; give it more, or set GOMAXPROCS=1 so that it works on fewer images at once", how)
 		} else if exit.Exited() {
-			return &Refusal{cmp.Or(said, err.Error()), exit.ExitCode() == wrongUse}
+			return &Refusal{cmp.Or(said, err.Error())}
 		}
 	}
 	return cmp.Or(context.Cause(ctx), err)

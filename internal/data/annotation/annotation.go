@@ -83,7 +83,7 @@ func Find(ctx context.Context, files Files) (*Set, error) { return find(ctx, fil
 
 func find(ctx context.Context, files Files, r *results) (_ *Set, err error) {
 	s := &Set{
-		images: files.Images, index: labelfile.NewIndexBelow(files.Root, paths(files.Images)), chosen: files.Chosen, columns: files.Columns, assume: files.Assume,
+		images: files.Images, index: labelfile.NewIndex(files.Root, paths(files.Images)), chosen: files.Chosen, columns: files.Columns, assume: files.Assume,
 		masks: map[int]File{}, layers: map[int][]layer{}, drawings: map[int]*drawing{}, remarks: &remarks{}, results: r,
 	}
 	s.splits, s.lists = make([]string, len(s.images)), readLists(ctx, files.Others, s.columns.Encoding)

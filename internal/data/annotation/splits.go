@@ -177,7 +177,7 @@ var numbered = regexp.MustCompile(`(^|\D)\d{1,2}($|\D)`)
 
 func (l *Listing) indexed() *labelfile.Index {
 	if l.index == nil {
-		l.index = labelfile.NewIndexBelow(l.root, l.images)
+		l.index = labelfile.NewIndex(l.root, l.images)
 	}
 	return l.index
 }

@@ -11,12 +11,13 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/grouping"
+	"pupil/internal/data/source"
 	"pupil/internal/data/video"
 )
 
 // FindGroups sets each image's Group. The rule is a column of a table, or a regular expression on the path below the place, whose first parentheses match
-// the group. The table is the file of SourceOptions.Labels, or lies among the images or beside their folder.
-func (p Parts) FindGroups(ctx context.Context, rule string, o SourceOptions) error {
+// the group. The table is the file of Options.Labels, or lies among the images or beside their folder.
+func (p Parts) FindGroups(ctx context.Context, rule string, o source.Options) error {
 	if p[0].Groups == rule { // they are packed with theirs
 		return nil
 	}
@@ -33,7 +34,7 @@ func (p Parts) FindGroups(ctx context.Context, rule string, o SourceOptions) err
 const NoGroups = "none"
 
 // UseGroups gives the images their groups by a rule of FindGroups, or none with NoGroups, or with "" those of DetectGroups.
-func (p Parts) UseGroups(ctx context.Context, rule string, o SourceOptions, say func(string)) error {
+func (p Parts) UseGroups(ctx context.Context, rule string, o source.Options, say func(string)) error {
 	switch rule {
 	case NoGroups:
 		p.Ungroup()
@@ -58,7 +59,7 @@ func (p Parts) Ungroup() {
 
 // DetectGroups is FindGroups for a column or a part of the paths that plainly names patients, days or the like. It says what it has found, and returns the
 // rule, or "" if there is none. Packed images keep theirs.
-func (p Parts) DetectGroups(ctx context.Context, o SourceOptions, say func(string)) string {
+func (p Parts) DetectGroups(ctx context.Context, o source.Options, say func(string)) string {
 	if p[0].Groups != "" {
 		return p[0].Groups
 	}

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"pupil/internal/base/random"
+	"pupil/internal/data/source"
 	"pupil/internal/tools/testfile"
 )
 
@@ -48,7 +49,7 @@ func surveyed(t *testing.T, files map[string][]byte) (*Source, *Survey) {
 		path := filepath.Join(root, name)
 		testfile.Write(t, path, data)
 	}
-	s, err := OpenSourceWith(context.Background(), root, SourceOptions{})
+	s, err := OpenSource(context.Background(), root, source.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"pupil/internal/base/system"
+	"pupil/internal/data/source"
 	"pupil/storage"
 )
 
@@ -38,7 +39,7 @@ func (o ImportOptions) validate() error {
 // is called again, unless the source or the options have changed; then it begins afresh.
 //
 // Every image is decoded as training will decode it. One that cannot be gives ErrImage, or is left out with KeepGoing.
-func Import(ctx context.Context, dst storage.Bucket, s *Source, o ImportOptions) (Manifest, []Refusal, error) {
+func Import(ctx context.Context, dst storage.Bucket, s *Source, o ImportOptions) (Manifest, []source.Refusal, error) {
 	m, refused, err := pack(ctx, dst, s, o)
 	if err != nil {
 		return Manifest{}, refused, fmt.Errorf("import %s: %w", s.Place, err)
@@ -46,12 +47,12 @@ func Import(ctx context.Context, dst storage.Bucket, s *Source, o ImportOptions)
 	return m, refused, nil
 }
 
-func pack(ctx context.Context, dst storage.Bucket, s *Source, o ImportOptions) (Manifest, []Refusal, error) {
+func pack(ctx context.Context, dst storage.Bucket, s *Source, o ImportOptions) (Manifest, []source.Refusal, error) {
 	if err := o.validate(); err != nil {
 		return Manifest{}, nil, err
 	}
 	if len(s.Refused) > 0 && !o.KeepGoing {
-		return Manifest{}, s.Refused, fmt.Errorf("%w %s: %s", ErrImage, s.Refused[0].Origin, s.Refused[0].Reason)
+		return Manifest{}, s.Refused, fmt.Errorf("%w %s: %s", source.ErrImage, s.Refused[0].Origin, s.Refused[0].Reason)
 	}
 	images, err := s.Choose(o.Skip, o.PerClass)
 	if err != nil {
@@ -91,7 +92,7 @@ func pack(ctx context.Context, dst storage.Bucket, s *Source, o ImportOptions) (
 	if err := w.Close(ctx); err != nil {
 		return Manifest{}, j.refused, err
 	}
-	return w.Manifest(), append(append([]Refusal(nil), s.Refused...), j.refused...), j.remove(ctx)
+	return w.Manifest(), append(append([]source.Refusal(nil), s.Refused...), j.refused...), j.remove(ctx)
 }
 
 // prepared is an image that was read and decoded, or the error of that.
@@ -155,7 +156,7 @@ func prepare(ctx context.Context, m Image) (p prepared) {
 	if c := m.counted; c != nil && c.checksum == crc32.ChecksumIEEE(p.data) {
 		p.stats = c.statistics
 	} else if err := p.stats.addEncoded(p.data); err != nil {
-		p.err = fmt.Errorf("%w: %w", ErrImage, err)
+		p.err = fmt.Errorf("%w: %w", source.ErrImage, err)
 	}
 	return p
 }
@@ -167,12 +168,12 @@ func (j *journal) add(ctx context.Context, w *Writer, m Image, p prepared, keepG
 	if err == nil {
 		err = w.add(ctx, m, p.data, p.stats, func() error { return j.write(ctx, w) })
 	}
-	if err == nil || !errors.Is(err, ErrImage) {
+	if err == nil || !errors.Is(err, source.ErrImage) {
 		return err
 	}
 	if !keepGoing {
 		return fmt.Errorf("%s: %w", m.Origin, err)
 	}
-	j.refused = append(j.refused, Refusal{Origin: m.Origin, Reason: err.Error()})
+	j.refused = append(j.refused, source.Refusal{Origin: m.Origin, Reason: err.Error()})
 	return nil
 }

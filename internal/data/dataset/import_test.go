@@ -13,13 +13,14 @@ import (
 	"testing"
 
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/source"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"
 	"pupil/storage/mem"
 )
 
 func importFolder(ctx context.Context, b storage.Bucket, root string, o dataset.ImportOptions) (dataset.Manifest, error) {
-	s, err := dataset.OpenSource(ctx, root, "", nil)
+	s, err := dataset.OpenSource(ctx, root, source.Options{})
 	if err != nil {
 		return dataset.Manifest{}, err
 	}
@@ -114,7 +115,7 @@ func TestImportAfterSurvey(t *testing.T) {
 	var sources [2]*dataset.Source
 	for i := range sources {
 		var err error
-		if sources[i], err = dataset.OpenSource(t.Context(), root, "", nil); err != nil {
+		if sources[i], err = dataset.OpenSource(t.Context(), root, source.Options{}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/source"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/mem"
@@ -98,7 +99,7 @@ func TestMessyFolder(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	s, err := dataset.OpenSource(t.Context(), root, "", nil)
+	s, err := dataset.OpenSource(t.Context(), root, source.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

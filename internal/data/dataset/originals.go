@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 
+	"pupil/internal/data/source"
 	"pupil/storage"
 )
 
@@ -46,7 +47,7 @@ func writeOriginals(ctx context.Context, dst storage.Bucket, images []Image, bas
 func originalsOf(ctx context.Context, images []Image) (sums []string, err error) {
 	for _, m := range images {
 		sum, err := m.Original(ctx) // reads an image that an import before this one has packed
-		if err != nil && !errors.Is(err, ErrImage) {
+		if err != nil && !errors.Is(err, source.ErrImage) {
 			return nil, err
 		}
 		if sum != "" {

@@ -15,9 +15,10 @@ import (
 type Parts []*Source
 
 // OpenParts finds the splits and classes at a path or URL, as `pupil init` does. The parts must be closed, all at once.
-func OpenParts(ctx context.Context, place string, o SourceOptions) (Parts, error) {
+func OpenParts(ctx context.Context, place string, o source.Options) (Parts, error) {
 	packed := packedSources{}
-	found, err := source.OpenParts(ctx, place, o.inner(packed))
+	o.Packed = packed.open
+	found, err := source.OpenParts(ctx, place, o)
 	return mapped(found, packed.fromSource), err
 }
 

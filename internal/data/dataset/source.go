@@ -10,22 +10,21 @@ import (
 
 	"pupil/internal/data/classname"
 	"pupil/internal/data/duplicate"
-	"pupil/internal/data/labelfile"
 	"pupil/internal/data/source"
 )
 
 // Source is a list of images with their classes, which Import packs. OpenSource makes one.
 type Source struct {
-	Place   string         // for people
-	Split   string         // of one of the Parts: SplitTrain, SplitValidation or SplitTest; "" where there are no splits
-	Layout  string         // how the classes were found, for people
-	Task    string         // see Manifest.Task
-	Classes []string       // names by label; empty when the images have no labels
-	Images  []Image        // in an order that is a function of the source's content
-	Refused []Refusal      // what looks like an image and cannot be one: links that lead nowhere, and such
-	Others  map[string]int // how many files are no images, by their ending in lower case; see Unread
-	Notes   []string       // what people may want to look into: classes whose names look the same, and such
-	Groups  string         // see Manifest.Groups
+	Place   string           // for people
+	Split   string           // of one of the Parts: splitname.Train, Validation or Test; "" where there are no splits
+	Layout  string           // how the classes were found, for people
+	Task    string           // see Manifest.Task
+	Classes []string         // names by label; empty when the images have no labels
+	Images  []Image          // in an order that is a function of the source's content
+	Refused []source.Refusal // what looks like an image and cannot be one: links that lead nowhere, and such
+	Others  map[string]int   // how many files are no images, by their ending in lower case; see Unread
+	Notes   []string         // what people may want to look into: classes whose names look the same, and such
+	Groups  string           // see Manifest.Groups
 
 	Aliases []classname.Alias // the classes of a model that some labels stand for, if their file says so
 
@@ -72,62 +71,21 @@ func (m Image) WithContent(read func(context.Context) ([]byte, error)) Image {
 	return m
 }
 
-// Refusal says why an image is not packed.
-type Refusal struct {
-	Origin string `json:"origin"`
-	Reason string `json:"reason"`
-}
-
 // Sum is the first 16 digits of the SHA-256 of an encoded image, by which it is known again.
 func Sum(data []byte) string { return firstDigits(sha256.Sum256(data)) }
 
 func firstDigits(sum [32]byte) string { return hex.EncodeToString(sum[:8]) }
 
-// SourceOptions say what a place does not reveal by itself.
-type SourceOptions struct {
-	Labels  string            // path or URL of a table of the images' classes, or of IDX labels; or one of the constants Labels...; "" finds the classes
-	Columns labelfile.Columns // of the table
-	Classes []string          // names by label; nil for those of the source
-	Loose   bool              // images outside the folders of classes have no label; else they are an error
-	Shown   bool              // the images are for a network, and have its limit on bytes; else that of packing
-	Scored  bool              // labels that were given beside a guess in the studio count as predicted
-	All     bool              // OpenParts returns one part with every image, even those that the layout has no use for
-
-	Task string // what the labels are read as: "tags", "number", "masks" or "boxes"; "": classes
-
-	Assume string // what the labels leave open, as in --assume
-	Named  bool   // a teacher can find objects by their names, so a train split needs no annotations
-
-	Detections string // path or URL of a detector's results, which are no annotations even if they lie among the images
-
-	Progress func(done, total int) // is told how many video clips have been decoded; may be nil
-}
-
-// ErrImage says that an image cannot be packed, and nothing about the others. Test for it with errors.Is.
-var ErrImage = source.ErrImage
-
-// OpenSource is OpenSourceWith with less to choose.
-func OpenSource(ctx context.Context, place, labels string, classes []string) (*Source, error) {
-	return OpenSourceWith(ctx, place, SourceOptions{Labels: labels, Classes: classes})
-}
-
-// OpenSourceWith finds out what is at a path or URL: a folder of images or a zip archive of one, tar files (one, or a folder of them), or files of
+// OpenSource finds out what is at a path or URL: a folder of images or a zip archive of one, tar files (one, or a folder of them), or files of
 // a set such as MNIST, of which the images are named.
-func OpenSourceWith(ctx context.Context, place string, o SourceOptions) (*Source, error) {
+func OpenSource(ctx context.Context, place string, o source.Options) (*Source, error) {
 	packed := packedSources{}
-	found, err := source.Open(ctx, place, o.inner(packed))
+	o.Packed = packed.open
+	found, err := source.Open(ctx, place, o)
 	if err != nil {
 		return nil, err
 	}
 	return packed.fromSource(found), nil
-}
-
-func (o SourceOptions) inner(packed packedSources) source.Options {
-	return source.Options{
-		Named: o.Named, Scored: o.Scored, Detections: o.Detections,
-		Labels: o.Labels, Columns: o.Columns, Classes: o.Classes, Loose: o.Loose, Shown: o.Shown, All: o.All, Task: o.Task, Assume: o.Assume,
-		Packed: packed.open, Progress: o.Progress,
-	}
 }
 
 func (p packedSources) fromSource(found *source.Source) *Source {
@@ -136,13 +94,11 @@ func (p packedSources) fromSource(found *source.Source) *Source {
 	})
 	found.Images = nil // found stays in memory until it is closed
 	return &Source{
-		Place: found.Place, Classes: found.Classes, Images: images, Refused: mapped(found.Refused, refusal), Others: found.Others, Notes: found.Notes,
+		Place: found.Place, Classes: found.Classes, Images: images, Refused: found.Refused, Others: found.Others, Notes: found.Notes,
 		Task: found.Task, Split: found.Split, Layout: found.Layout, ordered: found.Ordered, temporary: []io.Closer{found}, packed: p[found],
 		Groups: found.Groups, tables: found.Tables, Aliases: found.Aliases,
 	}
 }
-
-func refusal(r source.Refusal) Refusal { return Refusal(r) }
 
 // mapped converts each element of a slice.
 func mapped[A, B any](in []A, convert func(A) B) []B {

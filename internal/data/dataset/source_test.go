@@ -11,12 +11,13 @@ import (
 
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
 	"pupil/internal/tools/testfile"
 )
 
 func open(t testing.TB, place string) *dataset.Source {
 	t.Helper()
-	s, err := dataset.OpenSourceWith(t.Context(), place, dataset.SourceOptions{})
+	s, err := dataset.OpenSource(t.Context(), place, source.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +53,7 @@ type choice struct {
 }
 
 func choose(ctx context.Context, place string, c choice) ([]string, error) {
-	s, err := dataset.OpenSourceWith(ctx, place, dataset.SourceOptions{Labels: c.labels, Classes: c.classes})
+	s, err := dataset.OpenSource(ctx, place, source.Options{Labels: c.labels, Classes: c.classes})
 	if err != nil {
 		return nil, err
 	}
@@ -214,7 +215,7 @@ func TestFront(t *testing.T) {
 	for _, name := range []string{"train/cat/1.png", "test/cat/2.png", "train/notes.txt"} {
 		testfile.Write(t, filepath.Join(root, name), grey(t, 1, 1))
 	}
-	if splits, err := source.Splits(t.Context(), root); err != nil || len(splits) != 2 || splits[1].Name != source.SplitTest {
+	if splits, err := source.Splits(t.Context(), root); err != nil || len(splits) != 2 || splits[1].Name != splitname.Test {
 		t.Errorf("splits %v, %v", splits, err)
 	}
 	if l, err := source.List(t.Context(), root); err != nil || len(l.Images) != 2 || l.Images[0].Path != "test/cat/2.png" || l.Others[".txt"] != 1 {

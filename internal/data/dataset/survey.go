@@ -104,7 +104,7 @@ func (s *Source) survey(ctx context.Context, progress func(done, total int), sid
 				if sides[i], seen.unread = min(width, height), source.Reason(err); err == nil {
 					seen.grey, seen.undecoded = v.decode(i, &s.Images[i], data, side)
 				}
-			case !errors.Is(err, ErrImage):
+			case !errors.Is(err, source.ErrImage):
 				return fmt.Errorf("inspect %s: %w", m.Origin, err)
 			}
 			visit(i, seen)
@@ -125,7 +125,7 @@ func (s *Source) survey(ctx context.Context, progress func(done, total int), sid
 	}
 	sides = slices.DeleteFunc(sides, func(side int) bool { return side == 0 })
 	if len(sides) == 0 {
-		err := fmt.Errorf("%w: no image in %s can be read", ErrImage, s.Place)
+		err := fmt.Errorf("%w: no image in %s can be read", source.ErrImage, s.Place)
 		if first != nil {
 			err = fmt.Errorf("%w; %s: %w", err, s.Images[0].Name, first)
 		}

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"pupil/augment"
+	"pupil/internal/data/classname"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/heif"
 	"pupil/internal/data/source"
@@ -171,7 +172,7 @@ func (s *Set) As(classes []string) *Set {
 
 // decided reports whether the images of a part that have no label are meant to have none: it has classes, or is a folder named unlabelled among others.
 func (s *Set) decided(p part) bool {
-	return len(p.classes) > 0 || len(s.parts) > 1 && source.IsUnlabelled(p.folder)
+	return len(p.classes) > 0 || len(s.parts) > 1 && classname.Unlabelled(p.folder)
 }
 
 // ByFolder returns the set in which the images of each argument without classes take their folder's name as their class. It fails if such an

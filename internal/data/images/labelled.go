@@ -23,7 +23,7 @@ import (
 
 // Options are those of OpenLabelled.
 type Options struct {
-	dataset.SourceOptions
+	source.Options
 	GuessNames bool              // the names of files may be their classes, even if Labels does not say so
 	Say        func(line string) // gets what was understood
 	Test       bool              // of several splits, take the one to measure with
@@ -65,7 +65,7 @@ func (r *reader) open(ctx context.Context, arg string) (part, error) {
 	if !hasLayout(ctx, arg) {
 		return open(ctx, arg, r.stdin)
 	}
-	parts, err := dataset.OpenParts(ctx, arg, r.SourceOptions)
+	parts, err := dataset.OpenParts(ctx, arg, r.Options.Options)
 	if err != nil {
 		return r.withoutLayout(ctx, arg, errors.Unwrap(err))
 	}
@@ -85,11 +85,11 @@ func (r *reader) open(ctx context.Context, arg string) (part, error) {
 		r.Say(line)
 	}
 	if r.Groups != nil {
-		if err := parts.UseGroups(ctx, *r.Groups, r.SourceOptions, r.Say); err != nil {
+		if err := parts.UseGroups(ctx, *r.Groups, r.Options.Options, r.Say); err != nil {
 			return part{}, err
 		}
 	} else if len(parts[0].Classes) > 0 || targeted {
-		parts.DetectGroups(ctx, r.SourceOptions, func(string) {})
+		parts.DetectGroups(ctx, r.Options.Options, func(string) {})
 	}
 	return sourcePart(arg, r.choose(parts), r.Say)
 }

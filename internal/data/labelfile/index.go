@@ -24,11 +24,8 @@ type Index struct {
 	roughly bool              // any name may be looked up there
 }
 
-// NewIndex indexes images by their paths, which have slashes.
-func NewIndex(images []string) *Index { return NewIndexBelow("", images) }
-
-// NewIndexBelow is NewIndex for the images of a folder, whose own name the entries may have too.
-func NewIndexBelow(root string, images []string) *Index {
+// NewIndex indexes images by their paths, which have slashes. root is their folder, whose own name the entries may have too, or "".
+func NewIndex(root string, images []string) *Index {
 	return &Index{images: images, paths: pairing.New(root, images), rough: map[string]string{}}
 }
 

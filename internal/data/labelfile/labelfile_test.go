@@ -13,7 +13,7 @@ var images = []string{"images/my cat.jpg", "images/Füchse/2.jpg"}
 
 func Example() {
 	export := `{"file_name": "1.jpg", "label": "cat"}` + "\n" + `{"file_name": "2.jpg", "label": "dog"}`
-	t, err := labelfile.Read([]byte(export), labelfile.NewIndex([]string{"2.jpg", "1.jpg"}), labelfile.Columns{})
+	t, err := labelfile.Read([]byte(export), labelfile.NewIndex("", []string{"2.jpg", "1.jpg"}), labelfile.Columns{})
 	fmt.Println(t.Classes, t.Format, err)
 	// Output: [dog cat] column "label" <nil>
 }
@@ -92,7 +92,7 @@ var formats = map[string]string{
 }
 
 func read(text string, images []string) (*labelfile.Table, error) {
-	return labelfile.Read([]byte(text), labelfile.NewIndex(images), labelfile.Columns{})
+	return labelfile.Read([]byte(text), labelfile.NewIndex("", images), labelfile.Columns{})
 }
 
 func TestFormats(t *testing.T) {
@@ -125,7 +125,7 @@ func TestSeveralFields(t *testing.T) {
 		if _, err := read(text, images); !errors.Is(err, labelfile.ErrField) || !strings.Contains(err.Error(), `"animal" and "light"`) {
 			t.Errorf("%s: %v", name, err)
 		}
-		got, err := labelfile.Read([]byte(text), labelfile.NewIndex(images), labelfile.Columns{Image: "image", Label: "Animal"})
+		got, err := labelfile.Read([]byte(text), labelfile.NewIndex("", images), labelfile.Columns{Image: "image", Label: "Animal"})
 		if err != nil || fmt.Sprint(got.Classes) != "[cat fox]" {
 			t.Errorf("%s, with a field: %+v, %v", name, got, err)
 		}

@@ -12,7 +12,7 @@ import (
 
 func ExampleRead() {
 	table := []byte("id;breed\n000bec;boston bull\n001513;dingo\n")
-	t, err := labelfile.Read(table, labelfile.NewIndex([]string{"train/001513.jpg", "train/000bec.jpg"}), labelfile.Columns{})
+	t, err := labelfile.Read(table, labelfile.NewIndex("", []string{"train/001513.jpg", "train/000bec.jpg"}), labelfile.Columns{})
 	if err != nil {
 		fmt.Println(err)
 		return
@@ -56,7 +56,7 @@ func TestTables(t *testing.T) {
 		"a row of units":      {"image,width,label\n,px,\nmy cat.jpg,5,cat\n2.jpg,5,dog\n", labelfile.Columns{}, "cat dog"},
 		"among others":        {"image,width,label\nmy cat.jpg,5,cat\n2.jpg,5,dog\n3.jpg,6,dog\n", labelfile.Columns{}, "cat dog"},
 	} {
-		got, err := labelfile.Read([]byte(tt.table), labelfile.NewIndex(images), tt.c)
+		got, err := labelfile.Read([]byte(tt.table), labelfile.NewIndex("", images), tt.c)
 		if err != nil || strings.Join(got.Classes, " ") != tt.want || got.Named != 2 {
 			t.Errorf("%s: %+v, %v; want %s", name, got, err, tt.want)
 		}
@@ -71,12 +71,12 @@ func TestNumberedImages(t *testing.T) {
 		"label,id\n10,007\n7,000\n7,010\n":           "10 7 7",
 		"id,label\n007,cat\n000,dog\n010,cat\n7,x\n": "cat dog cat",
 	} {
-		got, err := labelfile.Read([]byte(table), labelfile.NewIndex([]string{"a/007.jpg", "a/000.jpg", "a/010.jpg"}), labelfile.Columns{})
+		got, err := labelfile.Read([]byte(table), labelfile.NewIndex("", []string{"a/007.jpg", "a/000.jpg", "a/010.jpg"}), labelfile.Columns{})
 		if err != nil || strings.Join(got.Classes, " ") != want {
 			t.Errorf("%q: %+v, %v; want %s", table, got, err, want)
 		}
 	}
-	_, err := labelfile.Read([]byte("id,label\n7,cat\n8,dog\n"), labelfile.NewIndex([]string{"a/007.jpg", "b/07.jpg", "08.jpg"}), labelfile.Columns{})
+	_, err := labelfile.Read([]byte("id,label\n7,cat\n8,dog\n"), labelfile.NewIndex("", []string{"a/007.jpg", "b/07.jpg", "08.jpg"}), labelfile.Columns{})
 	if err == nil || !strings.Contains(err.Error(), "several images have that name") {
 		t.Errorf("7 of two: %v", err)
 	}
@@ -100,11 +100,11 @@ func TestWrongTables(t *testing.T) {
 		"nothing":          {"", labelfile.Columns{}, "it is empty"},
 		"an image, not it": {"\x89PNG\r\n\x1a\n\x00\x00", labelfile.Columns{}, "not text"},
 	} {
-		if got, err := labelfile.Read([]byte(tt.table), labelfile.NewIndex(images), tt.c); err == nil || !strings.Contains(err.Error(), tt.want) {
+		if got, err := labelfile.Read([]byte(tt.table), labelfile.NewIndex("", images), tt.c); err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: %+v, %v; want an error with %q", name, got, err, tt.want)
 		}
 	}
-	got, err := labelfile.Read([]byte("a/1.jpg,cat\nb/1.jpg,dog\nc/1.jpg,dog\nz.jpg,dog\n"), labelfile.NewIndex(images), labelfile.Columns{})
+	got, err := labelfile.Read([]byte("a/1.jpg,cat\nb/1.jpg,dog\nc/1.jpg,dog\nz.jpg,dog\n"), labelfile.NewIndex("", images), labelfile.Columns{})
 	if err != nil || !slices.Equal(got.Classes, []string{"cat", "dog", ""}) || got.Named != 2 || got.Missing != 2 {
 		t.Errorf("%+v, %v", got, err)
 	}
@@ -116,7 +116,7 @@ func FuzzTable(f *testing.F) {
 	f.Add("\"1.jpg\";\"1,0\"\r\n")
 	f.Add("image,a,b\n1.jpg,1,0\n")
 	f.Fuzz(func(t *testing.T, table string) {
-		got, err := labelfile.Read([]byte(table), labelfile.NewIndex([]string{"1.jpg", "x/2.jpg"}), labelfile.Columns{})
+		got, err := labelfile.Read([]byte(table), labelfile.NewIndex("", []string{"1.jpg", "x/2.jpg"}), labelfile.Columns{})
 		if err == nil && len(got.Classes) != 2 {
 			t.Errorf("%+v", got)
 		}

@@ -17,7 +17,7 @@ var three = []string{"1.jpg", "2.jpg", "3.jpg"}
 
 // targets returns the three images' targets in short, and all that is said. Unknown tags have a ?, no tag is -, and no label is _.
 func targets(t testing.TB, task, column, text string) (got, said string) {
-	table, err := labelfile.Read([]byte(text), labelfile.NewIndex(three), labelfile.Columns{Task: task, Label: column})
+	table, err := labelfile.Read([]byte(text), labelfile.NewIndex("", three), labelfile.Columns{Task: task, Label: column})
 	if err != nil {
 		return "error", err.Error()
 	}
@@ -118,7 +118,7 @@ func TestOtherTask(t *testing.T) {
 		"file,a,b\n1.jpg,1,1\n2.jpg,0,1":           target.Tags,
 		"file,x\n1.jpg,1.5\n2.jpg,2.5\n3.jpg,0.25": target.Number,
 	} {
-		_, err := labelfile.Read([]byte(text), labelfile.NewIndex(three), labelfile.Columns{})
+		_, err := labelfile.Read([]byte(text), labelfile.NewIndex("", three), labelfile.Columns{})
 		if other, ok := errors.AsType[*target.OtherError](err); !ok || other.Task != want || !errors.Is(err, labelfile.ErrTask) {
 			t.Errorf("%q: %v, want the task %s", text, err, want)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/partition"
+	"pupil/internal/data/source"
 	"pupil/internal/tools/testvideo"
 )
 
@@ -21,7 +22,7 @@ func TestClipsStayWhole(t *testing.T) {
 		testvideo.Write(t, file, testvideo.Noise(i, 8)+",drawbox=t=fill:enable='eq(n,0)'", "-c:v", "ffv1")
 	}
 	for _, task := range []string{"classes", "number"} {
-		s, err := dataset.OpenSourceWith(t.Context(), root, dataset.SourceOptions{Task: task})
+		s, err := dataset.OpenSource(t.Context(), root, source.Options{Task: task})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,7 +14,6 @@ import (
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/duplicate"
 	"pupil/internal/data/grouping"
-	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/data/video"
 )
@@ -43,7 +42,7 @@ func Separate(s *dataset.Source, named []string, more bool) (unlabelled []datase
 	if !target.KindOf(s.Task).ByClass {
 		return separateTargets(s, named)
 	}
-	classes := slices.DeleteFunc(slices.Clone(s.Classes), source.IsUnlabelled)
+	classes := slices.DeleteFunc(slices.Clone(s.Classes), classname.Unlabelled)
 	partly := len(classes) > 0 && slices.ContainsFunc(s.Images, func(image dataset.Image) bool { return image.Label < 0 })
 	if named != nil {
 		dropped, classes = slices.DeleteFunc(classes, func(c string) bool { return slices.Contains(named, c) }), named

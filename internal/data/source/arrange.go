@@ -39,7 +39,7 @@ func (t top) nested() bool { return t.direct == 0 && len(t.folders) > 1 && !all(
 // split is as splitname.Of. CVAT and Datumaro put the images without a subset into default, and these are trained on.
 func (t top) split() (split, rest string) {
 	if splitname.Unassigned(t.name) {
-		return SplitTrain, ""
+		return splitname.Train, ""
 	}
 	return splitname.Of(t.name)
 }
@@ -194,7 +194,7 @@ func (c *contents) splitFolders() (views []*contents) {
 	if train == nil || len(folders) < 2 && (kind != "" || !train.nested() || !all(namesOf(others), unlabelledName.MatchString)) {
 		return nil // train may be a class, like bus and car
 	}
-	if len(others) > 0 && all(folders[SplitTrain], splitname.Unassigned) {
+	if len(others) > 0 && all(folders[splitname.Train], splitname.Unassigned) {
 		return nil // classes, such as valid, invalid and unassigned
 	}
 	var known []string
@@ -204,7 +204,7 @@ func (c *contents) splitFolders() (views []*contents) {
 			v.wrapper = ""
 			v = v.unwrapped(known)
 			v.split = split
-			if split == SplitTrain {
+			if split == splitname.Train {
 				classes, _ := v.tops()
 				known = namesOf(classes)
 			}
@@ -230,12 +230,12 @@ func (c *contents) splitFolders() (views []*contents) {
 func trainFolder(tops []top) (kind string, train *top) {
 	held := map[string]bool{}
 	for _, t := range tops {
-		if split, rest := splitname.Of(t.name); split != "" && split != SplitTrain {
+		if split, rest := splitname.Of(t.name); split != "" && split != splitname.Train {
 			held[rest] = true
 		}
 	}
 	for i, t := range tops {
-		if split, rest := t.split(); split == SplitTrain && (rest == "" || held[rest]) && (train == nil || len(rest) < len(kind)) {
+		if split, rest := t.split(); split == splitname.Train && (rest == "" || held[rest]) && (train == nil || len(rest) < len(kind)) {
 			kind, train = rest, &tops[i]
 		}
 	}
@@ -279,7 +279,7 @@ func (c *contents) splitsInClasses() (views []*contents) {
 			views = append(views, v)
 		}
 	}
-	if len(views) < 2 || views[0].split != SplitTrain {
+	if len(views) < 2 || views[0].split != splitname.Train {
 		return nil
 	}
 	return views

@@ -70,7 +70,7 @@ func (t Tables) files(ctx context.Context, named string) (files []file) {
 // Groups returns the group of each image, given by its path below the place. The rule is a column of a table, or else a regular expression on the path
 // whose first parentheses match the group. named is the value of --labels.
 func (t Tables) Groups(ctx context.Context, paths []string, rule, named string, c labelfile.Columns) ([]string, error) {
-	groups, index := make([]string, len(paths)), labelfile.NewIndexBelow(t.root, paths)
+	groups, index := make([]string, len(paths)), labelfile.NewIndex(t.root, paths)
 	var from string
 	var refused error
 	for _, f := range t.files(ctx, named) {
@@ -156,7 +156,7 @@ type Likely struct {
 // LikelyGroups yields the columns whose headers and cells suggest groups, the likeliest first, and then the words in most paths that do. An error is about a
 // table that is too large to tell.
 func (t Tables) LikelyGroups(ctx context.Context, paths []string, named string, c labelfile.Columns) iter.Seq2[Likely, error] {
-	index := sync.OnceValue(func() *labelfile.Index { return labelfile.NewIndexBelow(t.root, paths) })
+	index := sync.OnceValue(func() *labelfile.Index { return labelfile.NewIndex(t.root, paths) })
 	return func(yield func(Likely, error) bool) {
 		for _, f := range t.files(ctx, named) {
 			if !f.mayHaveGroups(ctx, len(paths)) {

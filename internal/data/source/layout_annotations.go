@@ -16,6 +16,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/annotation"
+	"pupil/internal/data/classname"
 	"pupil/internal/data/heif"
 	"pupil/internal/data/imagefile"
 	"pupil/internal/data/labelfile"
@@ -69,7 +70,7 @@ func (c *contents) lacksClasses(parts []*Source, err error, masks []annotation.F
 		return !other && (errors.Is(err, labelfile.ErrBoxes) || errors.Is(err, ErrNotClasses) || len(masks) > 0 || o.Labels != "" && !errors.Is(err, labelfile.ErrField))
 	}
 	s := parts[0]
-	switch classes := slices.DeleteFunc(slices.Clone(s.Classes), IsUnlabelled); {
+	switch classes := slices.DeleteFunc(slices.Clone(s.Classes), classname.Unlabelled); {
 	case s.kind().ByClass && len(classes) < 2:
 		return true
 	case strings.HasPrefix(s.Layout, layoutFolders):

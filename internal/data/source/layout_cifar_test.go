@@ -13,6 +13,7 @@ import (
 
 	"pupil/internal/base/random"
 	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
 	"pupil/internal/tools/testfile"
 )
 
@@ -96,7 +97,7 @@ func versions(fine bool) (binaryFiles, pickles entries) {
 func contents(t *testing.T, place string) (all [2]string) {
 	t.Helper()
 	splits, err := source.Splits(t.Context(), place)
-	if err != nil || len(splits) != 2 || splits[0].Name != source.SplitTrain || splits[1].Name != source.SplitTest {
+	if err != nil || len(splits) != 2 || splits[0].Name != splitname.Train || splits[1].Name != splitname.Test {
 		t.Fatalf("%s: %v, %v", place, splits, err)
 	}
 	for i, split := range splits {

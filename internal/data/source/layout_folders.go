@@ -10,6 +10,7 @@ import (
 
 	"pupil/internal/base/charset"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/classname"
 )
 
 const layoutFolders = "a folder for each class"
@@ -86,7 +87,7 @@ func labelled(paths, raw, classes []string) (names []string, labels []int, all [
 			var class string
 			class, rest, _ = strings.Cut(p, "/")
 			n, ok := number[ClassName(class)]
-			if !ok && IsUnlabelled(class) {
+			if !ok && classname.Unlabelled(class) {
 				n, rest = -1, p
 			} else if !ok {
 				return nil, nil, nil, fmt.Errorf("the folder %s is not one of the %d given classes", class, len(classes))

@@ -9,6 +9,7 @@ import (
 	"path"
 	"slices"
 
+	"pupil/internal/data/splitname"
 	"pupil/storage"
 )
 
@@ -44,7 +45,7 @@ func fromPacked(ctx context.Context, c *contents, o Options) (parts []*Source, e
 	for _, folder := range folders {
 		bySplit[SplitOf(path.Base(folder))] = folder
 	}
-	if len(folders) > 1 && (len(bySplit) < len(folders) || bySplit[""] != "" || bySplit[SplitTrain] == "" || !o.divide || o.from == None) {
+	if len(folders) > 1 && (len(bySplit) < len(folders) || bySplit[""] != "" || bySplit[splitname.Train] == "" || !o.divide || o.from == None) {
 		if o.from == None {
 			return nil, nil // their shards are read as tar files
 		}

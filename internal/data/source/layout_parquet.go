@@ -165,7 +165,7 @@ func (x *extraction) label(o Options) error {
 	if o.Labels != "" {
 		return errors.New("a Parquet file contains its own labels; choose the column with --label-columns image,COLUMN")
 	}
-	found, err := x.table.Read(labelfile.NewIndex(x.paths), labelfile.Columns{Image: imageColumn, Label: o.Columns.Label, Task: o.Task})
+	found, err := x.table.Read(labelfile.NewIndex("", x.paths), labelfile.Columns{Image: imageColumn, Label: o.Columns.Label, Task: o.Task})
 	if err == nil {
 		err = checkLabelTable(found)
 	}

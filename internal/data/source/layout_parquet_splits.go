@@ -53,7 +53,7 @@ func (c *contents) parquetSplits(ctx context.Context, files []string) (splits ma
 		split, rest := splitname.Of(name)
 		exact[split] = exact[split] || rest == ""
 	}
-	_, trains := exact[SplitTrain]
+	_, trains := exact[splitname.Train]
 	splits = map[string]string{}
 	var others, unnamed []string
 	for file, name := range names {

@@ -11,6 +11,7 @@ import (
 	"pupil/internal/base/charset"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/labelfile"
+	"pupil/internal/data/splitname"
 )
 
 // fromTable takes the classes from a label file. A file that the user did not name must label most images, and overrides the folders only if it declares
@@ -91,7 +92,7 @@ func (c *contents) tableClass(i int) (class, without string) {
 
 // classify adds the images, with classes from a function. It refuses an unlabelled image, unless its whole split is unlabelled.
 func (c *contents) classify(o Options, of func(i int) (class, without string)) error {
-	found, labelled := make([]string, len(c.paths)), map[string]bool{"": true, SplitTrain: true}
+	found, labelled := make([]string, len(c.paths)), map[string]bool{"": true, splitname.Train: true}
 	for i := range c.paths {
 		if found[i], _ = of(i); found[i] != "" {
 			labelled[c.splitOf(i)] = true

@@ -10,6 +10,7 @@ import (
 	"pupil/augment"
 	"pupil/internal/data/labelfile"
 	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
 	"pupil/internal/tools/testfile"
 )
 
@@ -136,7 +137,7 @@ func TestFoldersOfSets(t *testing.T) {
 		cifar: {"airplane/00000.png automobile/00001.png", "airplane/00000.png"},
 	} {
 		splits, err := source.Splits(t.Context(), folder)
-		if err != nil || len(splits) != 2 || splits[0].Name != source.SplitTrain || splits[1].Name != source.SplitTest {
+		if err != nil || len(splits) != 2 || splits[0].Name != splitname.Train || splits[1].Name != splitname.Test {
 			t.Fatalf("%s: %v, %v", folder, splits, err)
 		}
 		for i, split := range splits {

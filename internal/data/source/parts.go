@@ -10,6 +10,7 @@ import (
 
 	"pupil/internal/base/plural"
 	"pupil/internal/data/assume"
+	"pupil/internal/data/splitname"
 	"pupil/storage/location"
 )
 
@@ -123,19 +124,19 @@ func fromSplits(ctx context.Context, splits []Split, o Options) (parts []*Source
 // divided splits a source as its labels say. Images without a split are used for training. If only the other splits have labels, all
 // are, unless the training images need none.
 func (s *Source) divided(named bool) []*Source {
-	of := func(m Image) string { return cmp.Or(m.split, SplitTrain) }
+	of := func(m Image) string { return cmp.Or(m.split, splitname.Train) }
 	labelled := func(m Image) bool {
 		return named || m.Label >= 0 || m.Target != "" || len(s.Classes) == 0 && s.kind().ByClass
 	}
-	if !slices.ContainsFunc(s.Images, func(m Image) bool { return of(m) == SplitTrain && labelled(m) }) ||
-		!slices.ContainsFunc(s.Images, func(m Image) bool { return of(m) != SplitTrain }) {
+	if !slices.ContainsFunc(s.Images, func(m Image) bool { return of(m) == splitname.Train && labelled(m) }) ||
+		!slices.ContainsFunc(s.Images, func(m Image) bool { return of(m) != splitname.Train }) {
 		return []*Source{s}
 	}
 	var parts []*Source
 	all, classes := s.Images, s.Classes
 	for _, split := range splitNames {
 		part := s
-		if split != SplitTrain {
+		if split != splitname.Train {
 			part = &Source{Place: s.Place, Layout: s.Layout}
 		}
 		part.Split, part.Images, part.Classes = split, nil, nil
@@ -160,7 +161,7 @@ func (s *Source) divided(named bool) []*Source {
 // dropOtherSplits leaves out the splits besides train, val and test. If there is no train, they take its place.
 func (s *Source) dropOtherSplits(o Options) {
 	other := func(m Image) bool { return m.split != "" && !slices.Contains(splitNames, m.split) }
-	trains := slices.ContainsFunc(s.Images, func(m Image) bool { return m.split == SplitTrain })
+	trains := slices.ContainsFunc(s.Images, func(m Image) bool { return m.split == splitname.Train })
 	var names []string
 	for i, m := range s.Images {
 		switch {

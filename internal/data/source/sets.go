@@ -15,6 +15,7 @@ import (
 
 	"pupil/augment/filetype"
 	"pupil/internal/base/bounded"
+	"pupil/internal/data/splitname"
 	"pupil/storage/archive"
 )
 
@@ -39,9 +40,9 @@ func rawSets(leaves []leaf) map[string]string {
 		if !l.set {
 			continue
 		}
-		base, split := lowerBase(l.path), SplitTrain
+		base, split := lowerBase(l.path), splitname.Train
 		if strings.Contains(base, "t10k") || strings.Contains(base, "test") {
-			split = SplitTest
+			split = splitname.Test
 		}
 		if other, taken := sets[split]; !taken || isIDXSet(l.path, nil) && !labelled(other) && labelled(l.path) { // the plain file comes before its .gz, and the first batch before the others
 			sets[split] = l.path
@@ -57,9 +58,9 @@ func fromSet(ctx context.Context, c *contents, o Options) (*Source, error) {
 		return nil, nil
 	}
 	if len(sets) > 1 {
-		return nil, errors.New("it contains both training and test images; choose one: " + sets[SplitTrain] + " or " + sets[SplitTest])
+		return nil, errors.New("it contains both training and test images; choose one: " + sets[splitname.Train] + " or " + sets[splitname.Test])
 	}
-	return fromFile(ctx, c.tree, cmp.Or(sets[SplitTrain], sets[SplitTest]), o)
+	return fromFile(ctx, c.tree, cmp.Or(sets[splitname.Train], sets[splitname.Test]), o)
 }
 
 // setsOf extracts up to 512 MB of set files from a tar file, which may be compressed. It returns nothing once it meets an image, or an error, which

@@ -18,7 +18,7 @@ import (
 // Source is a list of images with their classes. Open makes one.
 type Source struct {
 	Place   string         // for people
-	Split   string         // of a part: SplitTrain, SplitValidation or SplitTest; "" where there are no splits
+	Split   string         // of a part: splitname.Train, Validation or Test; "" where there are no splits
 	Layout  string         // how the classes were found, for people
 	Task    string         // what the images' targets mean; "": classes
 	Classes []string       // names by label; empty when the images have no labels
@@ -77,7 +77,10 @@ type Image struct {
 func (m Image) Path() string { return m.path }
 
 // Refusal says why an image is not packed.
-type Refusal struct{ Origin, Reason string }
+type Refusal struct {
+	Origin string `json:"origin"`
+	Reason string `json:"reason"`
+}
 
 // ErrImage means that one image cannot be packed. The others may be fine.
 var ErrImage = errors.New("cannot pack image")

@@ -14,24 +14,17 @@ import (
 
 // Split is a part of a data set that its maker has put into a folder of its own.
 type Split struct {
-	Name  string // SplitTrain, SplitValidation or SplitTest
+	Name  string // splitname.Train, Validation or Test
 	Place string // path or URL of its folder, or of its file
 }
 
-// Names of splits, whatever their folders are called.
-const (
-	SplitTrain      = splitname.Train
-	SplitValidation = splitname.Validation
-	SplitTest       = splitname.Test
-)
-
-var splitNames = []string{SplitTrain, SplitValidation, SplitTest}
+var splitNames = []string{splitname.Train, splitname.Validation, splitname.Test}
 
 // splitFolders are the usual names of the folders of splits, in lower case.
 var splitFolders = map[string]string{
-	"train": SplitTrain, "training": SplitTrain,
-	"val": SplitValidation, "valid": SplitValidation, "validation": SplitValidation, "dev": SplitValidation,
-	"test": SplitTest, "testing": SplitTest,
+	"train": splitname.Train, "training": splitname.Train,
+	"val": splitname.Validation, "valid": splitname.Validation, "validation": splitname.Validation, "dev": splitname.Validation,
+	"test": splitname.Test, "testing": splitname.Test,
 }
 
 // SplitOf is the split that a folder of that name has, or "" if there is none.
@@ -75,7 +68,7 @@ func splitsOf(place string, leaves []leaf) ([]Split, error) {
 
 // splitsAt builds the splits from their folders or files under a place.
 func splitsAt(place string, folders map[string]string) ([]Split, error) {
-	if folders[SplitTrain] == "" || len(folders) < 2 {
+	if folders[splitname.Train] == "" || len(folders) < 2 {
 		return nil, nil
 	}
 	var out []Split

@@ -256,7 +256,7 @@ func (s *search) readFor(data []byte, f file, folder, split, subset string) (fin
 				in.images, paths = append(in.images, i), append(paths, strings.TrimPrefix(p, folder))
 			}
 		}
-		in.index = labelfile.NewIndexBelow(s.tree.origin(folder), paths)
+		in.index = labelfile.NewIndex(s.tree.origin(folder), paths)
 		s.scopes[[3]string{folder, split, subset}] = in
 	}
 	c := s.o.Columns

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/data/classname"
 	"pupil/internal/data/labelfile"
 	"pupil/internal/data/target"
 	"pupil/storage"
@@ -151,7 +152,7 @@ func settleUntagged(parts []*Source, o Options) {
 	for _, s := range parts {
 		tagged := s.Layout != layoutPacked && slices.ContainsFunc(s.Images, func(m Image) bool { return m.Target != "" })
 		for i, m := range s.Images {
-			aside := slices.ContainsFunc(strings.Split(path.Dir(m.path), "/"), IsUnlabelled)
+			aside := slices.ContainsFunc(strings.Split(path.Dir(m.path), "/"), classname.Unlabelled)
 			if m.blank && !empty {
 				s.Images[i].Target = ""
 			} else if m.Target == "" && o.assume.Empty && tagged && !aside {

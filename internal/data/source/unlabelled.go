@@ -9,13 +9,9 @@ import (
 	"pupil/internal/data/classname"
 )
 
-// IsUnlabelled reports whether a folder's name says that its images have no class. FiftyOne writes _unlabeled, init packs --unlabelled, and
-// predict --sort sets images apart.
-func IsUnlabelled(folder string) bool { return classname.Unlabelled(folder) }
-
 // setAside reports whether image i of a view is in a folder for unlabelled images.
 func (c *contents) setAside(i int) bool {
-	return slices.ContainsFunc(strings.Split(path.Dir(c.paths[i]), "/"), IsUnlabelled)
+	return slices.ContainsFunc(strings.Split(path.Dir(c.paths[i]), "/"), classname.Unlabelled)
 }
 
 // noLabel is the folder in which CVAT and Datumaro put unlabelled images.
@@ -27,14 +23,14 @@ func dropUnlabelledClasses(parts []*Source, o Options) {
 		return
 	}
 	// Where bottles are inspected, no_label is a real class: the only alternative, or one next to torn_label.
-	others := slices.DeleteFunc(slices.Clone(parts[0].Classes), func(class string) bool { return class == noLabel || IsUnlabelled(class) })
+	others := slices.DeleteFunc(slices.Clone(parts[0].Classes), func(class string) bool { return class == noLabel || classname.Unlabelled(class) })
 	exported := o.from == "" && strings.HasPrefix(parts[0].Layout, layoutFolders) && len(others) > 1 &&
 		!slices.ContainsFunc(others, func(class string) bool { return strings.Contains(strings.ToLower(class), "label") })
 	for _, s := range parts {
 		var classes []string
 		for _, class := range s.Classes {
 			switch {
-			case IsUnlabelled(class):
+			case classname.Unlabelled(class):
 				s.Notes = append(s.Notes, class+" is not a class: its images are unlabelled")
 			case class == noLabel && exported:
 				s.Notes = append(s.Notes, fmt.Sprintf("%s is not a class: its images are unlabelled; if it is one, use --labels %s", class, Folders))

@@ -39,9 +39,6 @@ type Figures struct {
 	Effect float64 // of the groups that the measured images are in, as in confidence.Groups; 0: there are none
 }
 
-// Margin is half the 95% interval (Wilson 1927) of a share that was measured on n images.
-func Margin(share float64, n int) float64 { return confidence.Margin(share, n) }
-
 // The words of Verdict.Compared.
 const (
 	better = "better"
@@ -51,7 +48,7 @@ const (
 
 // compare says how a share of n images stands to one of m images. What the images cannot distinguish is alike.
 func compare(a float64, n int, b float64, m int) string {
-	return rank(a, b, math.Hypot(Margin(a, n), Margin(b, m)))
+	return rank(a, b, math.Hypot(confidence.Margin(a, n), confidence.Margin(b, m)))
 }
 
 // Of judges a student for classes.

@@ -9,6 +9,7 @@ import (
 	"pupil/internal/evaluate/verdict"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
+	"pupil/internal/learn/confidence"
 )
 
 func share(v float64) *float64 { return &v }
@@ -30,7 +31,7 @@ func TestMargin(t *testing.T) {
 		n     int
 		want  float64
 	}{{0.5, 20, 0.2007}, {0, 10, 0.1388}, {0.9, 10000, 0.00588}} {
-		if got := verdict.Margin(c.share, c.n); math.Abs(got-c.want) > 1e-4 {
+		if got := confidence.Margin(c.share, c.n); math.Abs(got-c.want) > 1e-4 {
 			t.Errorf("%v of %d: %v, want %v", c.share, c.n, got, c.want)
 		}
 	}
@@ -57,7 +58,7 @@ func TestStates(t *testing.T) {
 			Images: c.images, Accuracy: c.accuracy, Training: c.training, Untrained: c.untrained, Teacher: c.teacher,
 		}}
 		if c.accuracy != nil {
-			f.Classifier.Guessing, f.Classifier.Margin = share(0.1), verdict.Margin(*c.accuracy, c.images)
+			f.Classifier.Guessing, f.Classifier.Margin = share(0.1), confidence.Margin(*c.accuracy, c.images)
 		}
 		v := verdict.Of(f)
 		if v.State != c.state || !strings.Contains(strings.Join(v.Findings, "\n"), c.says) || !strings.Contains(strings.Join(v.Next, "\n"), c.next) {
@@ -132,7 +133,7 @@ func ExampleOf() {
 		return
 	}
 	v := verdict.Of(verdict.Figures{Spec: s, Classifier: wire.Classifier{
-		Images: 2000, Accuracy: &accuracy, Margin: verdict.Margin(accuracy, 2000), Training: &training, Guessing: &guessing,
+		Images: 2000, Accuracy: &accuracy, Margin: confidence.Margin(accuracy, 2000), Training: &training, Guessing: &guessing,
 	}})
 	fmt.Println(v.State)
 	fmt.Println(v.Findings[0])

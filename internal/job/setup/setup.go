@@ -95,15 +95,10 @@ func OpenRun(ctx context.Context, spec *job.Spec, run storage.Bucket) (*Job, err
 	if !spec.Trains() {
 		return nil, errors.New("teacher.only: the job has no student")
 	}
-	return OpenLook(ctx, spec, run)
-}
-
-// OpenLook is OpenRun, but also takes a job with teacher.only, of which it opens the data and the teacher alone.
-func OpenLook(ctx context.Context, spec *job.Spec, run storage.Bucket) (*Job, error) {
 	return OpenWarm(ctx, spec, run, nil)
 }
 
-// OpenWarm is OpenLook for a worker that keeps its teachers in a cache.
+// OpenWarm is OpenRun, but also takes a job with teacher.only, of which it opens the data and the teacher alone. kept is a cache of teachers, and may be nil.
 func OpenWarm(ctx context.Context, spec *job.Spec, run storage.Bucket, kept *warm.Cache) (*Job, error) {
 	if spec.Pack != nil && !spec.Trains() {
 		return nil, errors.New("pack: the job has no networks")

@@ -25,7 +25,7 @@ const example = "../../../deploy/examples/fashion.yaml"
 
 func open(t *testing.T, overrides ...string) (*setup.Job, error) {
 	t.Helper()
-	spec, err := job.LoadWith(example, overrides)
+	spec, err := job.Load(example, overrides)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,7 +38,7 @@ func TestExamplesAreValid(t *testing.T) {
 		t.Fatalf("examples %v, error %v", files, err)
 	}
 	for _, f := range files {
-		spec, err := job.Load(f)
+		spec, err := job.Load(f, nil)
 		if err != nil {
 			t.Error(err)
 		} else if w := spec.Warnings(); len(w) > 0 {
@@ -210,7 +210,7 @@ func TestTeacherSize(t *testing.T) {
 	if !reflect.DeepEqual(byKey.Teacher, byFile.Teacher) || !reflect.DeepEqual(byKey.TeacherState, byFile.TeacherState) {
 		t.Error("the two teachers differ")
 	}
-	if _, err := job.LoadWith(example, []string{"teacher.size=8"}); err == nil || !strings.Contains(err.Error(), "28 pixels or more") {
+	if _, err := job.Load(example, []string{"teacher.size=8"}); err == nil || !strings.Contains(err.Error(), "28 pixels or more") {
 		t.Errorf("a size of 8: %v", err)
 	}
 }

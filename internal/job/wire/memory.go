@@ -20,7 +20,9 @@ func (n Need) Lanes(memory int64, most int) int {
 	return int(min(max(0, memory-n.Shared)/n.Lane, int64(most)))
 }
 
-func (n Need) String() string { return Bytes(n.Shared) + " and " + Bytes(n.Lane) + " a lane" }
+func (n Need) String() string {
+	return plural.Bytes(n.Shared) + " and " + plural.Bytes(n.Lane) + " a lane"
+}
 
 func (n Need) validate() error {
 	if n.Shared < 0 || n.Lane < 0 {
@@ -28,6 +30,3 @@ func (n Need) validate() error {
 	}
 	return nil
 }
-
-// Bytes is an amount of memory, for people.
-func Bytes(n int64) string { return plural.Bytes(n) }

@@ -100,7 +100,7 @@ func (f *File) search(paths []string) []int {
 	for i, image := range paths {
 		below[i] = image[len(common):]
 	}
-	index := labelfile.NewIndexBelow(path.Base(common), below)
+	index := labelfile.NewIndex(path.Base(common), below)
 	return index.Paths().Pair(func(yield func(pairing.Label) bool) {
 		for _, name := range f.names {
 			if !yield(pairing.Label{Path: index.Spell(strings.Trim(name, `"`))}) {

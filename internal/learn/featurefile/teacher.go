@@ -16,7 +16,6 @@ import (
 	"pupil/internal/base/disk"
 	"pupil/internal/base/random"
 	"pupil/internal/data/dataset"
-	"pupil/internal/data/source"
 	"pupil/internal/data/splitname"
 	"pupil/storage/npy"
 )
@@ -180,7 +179,7 @@ func (t *Teacher) pair(names, sums []string, n int, places [2]string) (p *Pairin
 
 // inSplits puts the names of the n training images and of the held-out ones into folders, which are called like their places if these are splits.
 func inSplits(names []string, n int, places [2]string) []string {
-	folders := [2]string{source.SplitTrain, source.SplitTest}
+	folders := [2]string{splitname.Train, splitname.Test}
 	if a, b := path.Base(places[0]), path.Base(places[1]); splitname.Is(a) && splitname.Is(b) && a != b {
 		folders = [2]string{a, b}
 	}

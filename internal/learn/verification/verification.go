@@ -9,11 +9,15 @@ import (
 	"pupil/internal/kernel/vector"
 )
 
-// Result has the fields of the released measure.Verification, which describes them.
+// Result is how well a threshold of the cosine distinguishes pairs of one label from pairs of two.
 type Result struct {
-	Same, Different                              int
-	FalseAccept, Accepted, Threshold, EqualError float64
-	Curve                                        [][2]float64
+	Same        int          `json:"same"`         // pairs of one label
+	Different   int          `json:"different"`    // pairs of two labels
+	FalseAccept float64      `json:"false_accept"` // rate at which Accepted is measured
+	Accepted    float64      `json:"accepted"`     // share of the pairs of one label that pass (TAR)
+	Threshold   float64      `json:"threshold"`    // cosine
+	EqualError  float64      `json:"equal_error"`  // rate at which as many pairs of one label fail as of two pass
+	Curve       [][2]float64 `json:"curve"`        // false and true accept rate, from strict to lax
 }
 
 // mostVerified bounds the images whose pairs are taken; more are sampled evenly.

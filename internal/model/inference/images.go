@@ -11,7 +11,6 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
-	"pupil/internal/data/dataset"
 	"pupil/internal/data/images"
 	"pupil/internal/data/labelfile"
 	"pupil/internal/data/source"
@@ -37,7 +36,7 @@ func (c Console) OpenFor(ctx context.Context, t task.Task, classes, args []strin
 
 // EveryImage returns the options of commands that answer for each image, whether it has a label or not.
 func EveryImage(guessNames bool) images.Options {
-	return images.Options{SourceOptions: dataset.SourceOptions{All: true, Loose: true}, GuessNames: guessNames}
+	return images.Options{Options: source.Options{All: true, Loose: true}, GuessNames: guessNames}
 }
 
 // OpenImages finds the images that a user names, and says what it understood. The set must be closed.

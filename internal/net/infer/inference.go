@@ -35,7 +35,7 @@ type segment struct {
 type Config struct {
 	Batch   int           // images of a run
 	Values  []int         // that it gives, each once
-	Slots   chan struct{} // bounds how many goroutines compute; nil: one does
+	Places  chan struct{} // bounds how many goroutines compute; nil: one does
 	Threads int           // how many of the places a run can count on; 0: all
 }
 
@@ -50,12 +50,12 @@ func New(f *Frozen, c Config) (*Inference, error) {
 	f = new(*f)
 	f.net = f.net.Narrow(c.Values...)
 	i := &Inference{frozen: f, batch: c.Batch, outputs: map[int]*backend.Memory{}, scratch: map[*kernel.Workspace]*transformer.Workspace{}}
-	i.ws.Share(c.Slots)
+	i.ws.Share(c.Places)
 	values := c.Values
 	for _, v := range values {
 		i.outputs[v] = i.take(c.Batch * f.net.Values[v].Len())
 	}
-	if threads := min(cap(c.Slots), cmp.Or(c.Threads, c.Batch), c.Batch); threads > 1 {
+	if threads := min(cap(c.Places), cmp.Or(c.Threads, c.Batch), c.Batch); threads > 1 {
 		i.last = i.divide(values, c.Batch, threads)
 	} else {
 		i.last = i.segments(f.stages(values, c.Batch), i.outputs, &i.ws)

@@ -29,7 +29,7 @@ func TestBottlenecks(t *testing.T) {
 	for architecture, want := range map[string]int{"mobilenet_v2": 6, "mobilenet_v2_tf": 6, "mobilenet_v3_large": 3} {
 		f, s := frozen(t, arch.Config{Architecture: architecture, Width: 1, Size: 224, Channels: 3})
 		run := func(threads int) (features []float32, blocks int) {
-			i, err := New(f, Config{Batch: 1, Values: f.net.ValuesOf(graph.Pooled), Slots: make(chan struct{}, threads)})
+			i, err := New(f, Config{Batch: 1, Values: f.net.ValuesOf(graph.Pooled), Places: make(chan struct{}, threads)})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -11,6 +11,7 @@ import (
 	"pupil/internal/net/infer"
 	"pupil/internal/net/inspect"
 	"pupil/internal/net/nn"
+	"pupil/internal/net/train"
 	"pupil/internal/tools/testfile"
 	"pupil/loss"
 )
@@ -30,7 +31,7 @@ var small = arch.Config{Architecture: "mobilenet_v2_cifar", Width: 0.5, Outputs:
 func TestMemoryIsThatOfTheGraphs(t *testing.T) {
 	n := mustNew(t, small)
 	s := n.NewState()
-	training, err := n.NewTraining(s, nn.TrainingConfig{
+	training, err := n.NewTraining(s, train.Config{
 		Batch: 4, Outputs: []graph.Output{graph.Logits}, Gradients: make([]float32, len(s.Params)),
 		Statistics: make([]float32, len(s.Buffers)),
 		Loss:       func(_, _ [][]float32) (float64, error) { return 0, nil },

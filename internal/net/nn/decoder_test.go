@@ -12,6 +12,7 @@ import (
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
 	"pupil/internal/net/nn"
+	"pupil/internal/net/train"
 	"pupil/internal/tools/testsweep"
 )
 
@@ -38,12 +39,12 @@ func decoding(t testing.TB, c arch.Config, height, width int) (*nn.Network, *gra
 
 // mapStep is a training step whose loss is a fixed random sum of the logits.
 type mapStep struct {
-	*nn.Training
+	*train.Training
 	logits, gradients, statistics []float32
 	loss                          float64
 }
 
-func newMapStep(t testing.TB, n *nn.Network, s *graph.State, c nn.TrainingConfig) *mapStep {
+func newMapStep(t testing.TB, n *nn.Network, s *graph.State, c train.Config) *mapStep {
 	t.Helper()
 	m := &mapStep{gradients: make([]float32, len(s.Params)), statistics: make([]float32, len(s.Buffers))}
 	var weights []float32
@@ -78,7 +79,7 @@ func (m *mapStep) run(t testing.TB, images []float32) *mapStep {
 // calibrated gives the norms the statistics of some images, so that no value vanishes or explodes.
 func calibrated(t testing.TB, n *nn.Network, s *graph.State, batch int, images []float32) {
 	t.Helper()
-	copy(s.Buffers, newMapStep(t, n, s, nn.TrainingConfig{Batch: batch}).run(t, images).statistics)
+	copy(s.Buffers, newMapStep(t, n, s, train.Config{Batch: batch}).run(t, images).statistics)
 	for _, p := range n.Buffers() {
 		for i := p.Offset; i < p.Offset+p.Len && strings.HasSuffix(p.Name, "running_var"); i++ {
 			s.Buffers[i] += 0.2
@@ -97,7 +98,7 @@ func TestGradientsOfADecoderAreCentralDifferences(t *testing.T) {
 		n, s := decoding(t, c, height, width)
 		images := noise(batch * height * width * 3)
 		calibrated(t, n, s, batch, images)
-		step := newMapStep(t, n, s, nn.TrainingConfig{Batch: batch, FreezeNorms: true}).run(t, images)
+		step := newMapStep(t, n, s, train.Config{Batch: batch, FreezeNorms: true}).run(t, images)
 		gradients := slices.Clone(step.gradients)
 		for _, p := range n.Params() {
 			values, gradient := s.Params[p.Offset:][:p.Len], gradients[p.Offset:][:p.Len]
@@ -132,9 +133,9 @@ func TestFrozenStagesOfADecoder(t *testing.T) {
 			n, s := decoding(t, arch.Config{Architecture: name, Width: 0.25, Outputs: 5, Decoder: 4}, height, width)
 			images := noise(batch * height * width * 3)
 			calibrated(t, n, s, batch, images)
-			whole := newMapStep(t, n, s, nn.TrainingConfig{Batch: batch, FreezeNorms: frozenNorms}).run(t, images)
+			whole := newMapStep(t, n, s, train.Config{Batch: batch, FreezeNorms: frozenNorms}).run(t, images)
 			for _, stages := range []int{0, 2, 3} {
-				c, what := nn.TrainingConfig{Batch: batch, Freeze: stages, FreezeNorms: frozenNorms}, fmt.Sprint(name, ", ", stages, " stages, norms ", frozenNorms)
+				c, what := train.Config{Batch: batch, Freeze: stages, FreezeNorms: frozenNorms}, fmt.Sprint(name, ", ", stages, " stages, norms ", frozenNorms)
 				alone := newMapStep(t, n, s, c).run(t, images)
 				first := slices.IndexFunc(alone.gradients, func(g float32) bool { return g != 0 })
 				if logits, gradients := off(alone.logits, whole.logits), off(alone.gradients[first:], whole.gradients[first:]); !(logits < 1e-4 && gradients < 1e-2) {
@@ -179,7 +180,7 @@ func TestADecoderAtAnyShape(t *testing.T) {
 		}
 		want := logits(wide, s, images, nil)
 		back := transposed(logits(tall, mirrored, transposed(images, height, width, 3), nil), width/stride, height/stride, outputs)
-		trained := newMapStep(t, wide, s, nn.TrainingConfig{Batch: batch, FreezeNorms: true}).run(t, images).logits
+		trained := newMapStep(t, wide, s, train.Config{Batch: batch, FreezeNorms: true}).run(t, images).logits
 		if a, b := off(back, want), off(trained, want); !(a < 1e-4 && b < 1e-4) {
 			t.Errorf("%s: the transposed map differs by %.2g, and that of training by %.2g", name, a, b)
 		}
@@ -198,7 +199,7 @@ func BenchmarkDecoder(b *testing.B) {
 			n, s := decoding(b, c, size, size)
 			images := noise(batch * size * size * 3)
 			calibrated(b, n, s, batch, images)
-			step := newMapStep(b, n, s, nn.TrainingConfig{Batch: batch, Freeze: 2, FreezeNorms: true})
+			step := newMapStep(b, n, s, train.Config{Batch: batch, Freeze: 2, FreezeNorms: true})
 			for b.Loop() {
 				step.run(b, images)
 			}

@@ -5,10 +5,10 @@
 // are [R, S, C, K] (dense), [R, S, C] (depthwise) and [C, K] (linear), in one flat vector that lanes, the optimiser
 // and the ring share. A Network is the immutable description; a State is its numbers.
 //
-//	n, err := nn.New(nn.Config{Architecture: "mobilenet_v2_cifar", Width: 0.5, Outputs: 10, Size: 28, Channels: 1})
+//	n, err := nn.New(arch.Config{Architecture: "mobilenet_v2_cifar", Width: 0.5, Outputs: 10, Size: 28, Channels: 1})
 //	s := n.NewState()
 //	n.Init(s, seed)
-//	t, err := n.NewTraining(s, nn.TrainingConfig{Batch: 16, Outputs: []nn.Output{nn.Logits}, Loss: criterion,
+//	t, err := n.NewTraining(s, train.Config{Batch: 16, Outputs: []graph.Output{graph.Logits}, Loss: criterion,
 //		Gradients: gradients, Statistics: statistics, OnGradient: reduce})
 //	err = t.Run(images)                          // gradients and batch statistics of one batch
 //	n.UpdateRunning(s.Buffers, statistics)

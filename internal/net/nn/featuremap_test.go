@@ -9,6 +9,7 @@ import (
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
+	"pupil/internal/net/train"
 )
 
 // The feature map is what the pooled features are the mean of, and asking for it changes nothing else.
@@ -70,7 +71,7 @@ func TestFeatureMap(t *testing.T) {
 func TestFeatureMapIsForInference(t *testing.T) {
 	n := mustNew(t, tiny)
 	s := n.NewState()
-	_, err := n.NewTraining(s, nn.TrainingConfig{
+	_, err := n.NewTraining(s, train.Config{
 		Batch: 2, Outputs: []graph.Output{graph.FeatureMap}, Loss: meanSquare,
 		Gradients: make([]float32, len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
 	})

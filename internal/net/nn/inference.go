@@ -55,7 +55,7 @@ func (f *Frozen) NewInference(c InferenceConfig) (*Inference, error) {
 	if f.integer != nil && !slices.Contains(c.Also, graph.FeatureMap) {
 		return &Inference{f.network.graph, f.integer.NewInference(c.Batch)}, nil
 	}
-	i, err := infer.New(f.frozen, infer.Config{Batch: c.Batch, Values: values, Slots: c.Places, Threads: c.Threads})
+	i, err := infer.New(f.frozen, infer.Config{Batch: c.Batch, Values: values, Places: c.Places, Threads: c.Threads})
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
+	"pupil/internal/net/train"
 	"pupil/internal/tools/testsweep"
 )
 
@@ -224,21 +225,21 @@ var errCriterion = errors.New("the ring is gone")
 func TestTrainingConfigErrors(t *testing.T) {
 	n := mustNew(t, arch.Config{Architecture: "resnet10", Width: 0.125, Size: 16, Channels: 1})
 	s := n.NewState()
-	good := nn.TrainingConfig{
+	good := train.Config{
 		Batch: 2, Outputs: []graph.Output{graph.Pooled}, Loss: meanSquare,
 		Gradients: make([]float32, len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
 	}
-	for want, change := range map[string]func(c *nn.TrainingConfig){
-		"batch":         func(c *nn.TrainingConfig) { c.Batch = 0 },
-		"at least 2":    func(c *nn.TrainingConfig) { c.Batch = 1 },
-		"no outputs":    func(c *nn.TrainingConfig) { c.Outputs = nil },
-		"pooled twice":  func(c *nn.TrainingConfig) { c.Outputs = []graph.Output{graph.Pooled, graph.Pooled} },
-		"no classifier": func(c *nn.TrainingConfig) { c.Outputs = []graph.Output{graph.Pooled, graph.Logits} },
-		"no projection": func(c *nn.TrainingConfig) { c.Outputs = []graph.Output{graph.Projection} },
-		"criterion":     func(c *nn.TrainingConfig) { c.Loss = nil },
-		"gradients":     func(c *nn.TrainingConfig) { c.Gradients = c.Gradients[1:] },
-		"statistics":    func(c *nn.TrainingConfig) { c.Statistics = nil },
-		"output 7":      func(c *nn.TrainingConfig) { c.Outputs = []graph.Output{7} },
+	for want, change := range map[string]func(c *train.Config){
+		"batch":         func(c *train.Config) { c.Batch = 0 },
+		"at least 2":    func(c *train.Config) { c.Batch = 1 },
+		"no outputs":    func(c *train.Config) { c.Outputs = nil },
+		"pooled twice":  func(c *train.Config) { c.Outputs = []graph.Output{graph.Pooled, graph.Pooled} },
+		"no classifier": func(c *train.Config) { c.Outputs = []graph.Output{graph.Pooled, graph.Logits} },
+		"no projection": func(c *train.Config) { c.Outputs = []graph.Output{graph.Projection} },
+		"criterion":     func(c *train.Config) { c.Loss = nil },
+		"gradients":     func(c *train.Config) { c.Gradients = c.Gradients[1:] },
+		"statistics":    func(c *train.Config) { c.Statistics = nil },
+		"output 7":      func(c *train.Config) { c.Outputs = []graph.Output{7} },
 	} {
 		c := good
 		change(&c)

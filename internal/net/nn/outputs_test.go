@@ -9,6 +9,7 @@ import (
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
+	"pupil/internal/net/train"
 )
 
 // selections are all choices of outputs, and some orders.
@@ -48,7 +49,7 @@ func TestAnnouncedGradientsOfHeadsAreFinal(t *testing.T) {
 		}
 		announced := make([][]float32, len(params))
 		var first []float32 // statistics
-		training, err := n.NewTraining(s, nn.TrainingConfig{
+		training, err := n.NewTraining(s, train.Config{
 			Batch: 3, Outputs: outputs, Loss: meanSquare, Gradients: gradients, Statistics: statistics,
 			OnGradient: func(i int) {
 				if first == nil {

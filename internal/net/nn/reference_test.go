@@ -10,6 +10,7 @@ import (
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
+	"pupil/internal/net/train"
 	"pupil/storage/safetensors"
 )
 
@@ -244,26 +245,26 @@ func meanSquare(features, gradients [][]float32) (float64, error) {
 
 // step is a training graph with what it writes.
 type step struct {
-	training              *nn.Training
+	training              *train.Training
 	gradients, statistics []float32
 	features              [][]float32 // that the criterion saw last
 	order                 []int       // of OnGradient in the last run
 }
 
-func newStep(t testing.TB, n *nn.Network, s *graph.State, batch int, output graph.Output, c nn.Criterion) *step {
+func newStep(t testing.TB, n *nn.Network, s *graph.State, batch int, output graph.Output, c train.Criterion) *step {
 	t.Helper()
 	return newSteps(t, n, s, batch, []graph.Output{output}, c)
 }
 
 // newSteps is newStep with several outputs.
-func newSteps(t testing.TB, n *nn.Network, s *graph.State, batch int, outputs []graph.Output, c nn.Criterion) *step {
+func newSteps(t testing.TB, n *nn.Network, s *graph.State, batch int, outputs []graph.Output, c train.Criterion) *step {
 	t.Helper()
 	x := &step{gradients: make([]float32, len(s.Params)), statistics: make([]float32, len(s.Buffers))}
 	for i := range x.gradients { // whatever a run does not write is noticed
 		x.gradients[i] = float32(math.NaN())
 	}
 	var err error
-	x.training, err = n.NewTraining(s, nn.TrainingConfig{
+	x.training, err = n.NewTraining(s, train.Config{
 		Batch: batch, Outputs: outputs,
 		Loss: func(features, gradients [][]float32) (float64, error) {
 			x.features = x.features[:0]

@@ -12,6 +12,7 @@ import (
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
+	"pupil/internal/net/train"
 	"pupil/internal/tools/testmodel"
 )
 
@@ -24,8 +25,8 @@ func TestFrozenStages(t *testing.T) {
 		}
 		s := n.NewState()
 		n.Init(s, 1)
-		step := func(freeze int) (c nn.TrainingConfig, told int, err error) {
-			c = nn.TrainingConfig{
+		step := func(freeze int) (c train.Config, told int, err error) {
+			c = train.Config{
 				Batch: 4, Outputs: []graph.Output{graph.Logits}, Freeze: freeze, Gradients: noise(len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
 				Loss:       func(_, gradients [][]float32) (float64, error) { return float64(copy(gradients[0], noise(12))), nil },
 				OnGradient: func(int) { told++ },
@@ -62,7 +63,7 @@ func TestDroppedGraphsAreCollected(t *testing.T) {
 	n.Init(s, 1)
 	build := func(times int) uint64 {
 		for range times {
-			training, err := n.NewTraining(s, nn.TrainingConfig{
+			training, err := n.NewTraining(s, train.Config{
 				Batch: 16, Outputs: []graph.Output{graph.Logits}, Loss: meanSquare,
 				Gradients: make([]float32, len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
 			})

@@ -14,6 +14,7 @@ import (
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
 	"pupil/internal/net/nn"
+	"pupil/internal/net/train"
 	"pupil/internal/tools/testmodel"
 	"pupil/internal/tools/testsweep"
 )
@@ -133,7 +134,7 @@ func TestAllocationsOfARun(t *testing.T) {
 	} {
 		s := test.network.NewState()
 		test.network.Init(s, 1)
-		training, err := test.network.NewTraining(s, nn.TrainingConfig{
+		training, err := test.network.NewTraining(s, train.Config{
 			Batch: 2, Outputs: []graph.Output{graph.Logits}, Loss: meanSquare,
 			Gradients: make([]float32, len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
 		})
@@ -194,7 +195,7 @@ func TestFrozenNorms(t *testing.T) {
 		s, images := n.NewState(), noise(4*48*48*3)
 		n.Init(s, 1)
 		var logits []float32
-		c := nn.TrainingConfig{
+		c := train.Config{
 			Batch: 4, Outputs: []graph.Output{graph.Logits}, Gradients: make([]float32, len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
 			Loss: func(features, gradients [][]float32) (float64, error) {
 				logits = slices.Clone(features[0])
@@ -253,8 +254,8 @@ func TestFrozenStagesAndNorms(t *testing.T) {
 			t.Fatal(err)
 		}
 		s, images := n.NewState(), noise(2*64*64*3)
-		build := func(freeze int, norms bool) (run func() nn.TrainingConfig) {
-			c := nn.TrainingConfig{
+		build := func(freeze int, norms bool) (run func() train.Config) {
+			c := train.Config{
 				Batch: 2, Outputs: []graph.Output{graph.Logits}, Freeze: freeze, FreezeNorms: norms,
 				Gradients: make([]float32, len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
 				Loss: func(features, gradients [][]float32) (float64, error) { copy(gradients[0], features[0]); return 0, nil },
@@ -264,7 +265,7 @@ func TestFrozenStagesAndNorms(t *testing.T) {
 				t.Fatal(err)
 			}
 			t.Cleanup(training.Close)
-			return func() nn.TrainingConfig {
+			return func() train.Config {
 				if err := training.Run(images); err != nil {
 					t.Fatal(err)
 				}
@@ -298,7 +299,7 @@ func TestBeginAndContinue(t *testing.T) {
 	}
 	s, both := n.NewState(), noise(2*28*28*3)
 	images, others := both[:len(both)/2], both[len(both)/2:]
-	c := nn.TrainingConfig{
+	c := train.Config{
 		Batch: 1, Outputs: []graph.Output{graph.Logits}, Freeze: 2, FreezeNorms: true,
 		Gradients: make([]float32, len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
 		Loss: func(features, gradients [][]float32) (float64, error) { copy(gradients[0], features[0]); return 0, nil },

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/internal/base/subset"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/onnxfile"
@@ -125,14 +126,14 @@ func (n node) candidates(name string, known yolo.Convention) (int, yolo.Conventi
 	switch d, table := x.dims, x.computed && len(x.dims) == 3 && x.dims[0] == 1; {
 	case known.EndToEnd:
 		if table && d[2] > 4 && n.isPyramid(d[1], 1) {
-			return n.arrange(x, indices(3), graph.Shape{H: 1, W: d[1], C: d[2]}), known
+			return n.arrange(x, subset.All(3), graph.Shape{H: 1, W: d[1], C: d[2]}), known
 		}
 	case table && d[1] > 4 && n.isPyramid(d[2], 1):
 		x = n.transposed(x, []int{0, 2, 1})
-		return n.arrange(x, indices(3), graph.Shape{H: 1, W: d[2], C: d[1]}), yolo.V8
+		return n.arrange(x, subset.All(3), graph.Shape{H: 1, W: d[2], C: d[1]}), yolo.V8
 	case table && d[2] > 5 && n.isPyramid(d[1], shapes):
 		columns := func(first, count int) *tensor { return n.cropped(x, []int{0, 0, first}, with(d, 2, count)) }
-		rows := func(x *tensor) int { return n.arrange(x, indices(3), graph.Shape{H: 1, W: d[1], C: x.dims[2]}) }
+		rows := func(x *tensor) int { return n.arrange(x, subset.All(3), graph.Shape{H: 1, W: d[1], C: x.dims[2]}) }
 		parts := []int{rows(columns(0, 4)), rows(n.paired(graph.Product, columns(5, d[2]-5), columns(4, 1)))}
 		return n.add(graph.Op{Type: graph.Concat, In: parts}, graph.Shape{H: 1, W: d[1], C: d[2] - 1}), yolo.V5
 	}
@@ -168,7 +169,7 @@ func (n node) matrices(a, b *tensor) *tensor {
 	stack := func(dims []int) graph.Shape {
 		return graph.Shape{H: size(dims[:last-1]), W: dims[last-1], C: dims[last]}
 	}
-	order, dims := indices(len(a.dims)), with(a.dims, last, b.dims[last])
+	order, dims := subset.All(len(a.dims)), with(a.dims, last, b.dims[last])
 	in := []int{n.arrange(a, order, stack(a.dims)), n.arrange(b, order, stack(b.dims))}
 	return laid(n.add(graph.Op{Type: graph.MatMul, In: in}, stack(dims)), dims, order)
 }

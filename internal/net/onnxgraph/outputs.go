@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/internal/base/subset"
 	"pupil/internal/net/encode"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/onnxfile"
@@ -155,7 +156,7 @@ func (n node) pooled(name string, average func(side, channels int) bool) int {
 		}
 	}
 	if width := size(x.dims); slices.Contains(x.dims, width) {
-		return n.arrange(x, indices(len(x.dims)), graph.Shape{H: 1, W: 1, C: width})
+		return n.arrange(x, subset.All(len(x.dims)), graph.Shape{H: 1, W: 1, C: width})
 	}
 	return n.output(name)
 }

@@ -3,6 +3,7 @@ package onnxgraph
 import (
 	"slices"
 
+	"pupil/internal/base/subset"
 	"pupil/internal/net/graph"
 )
 
@@ -76,10 +77,10 @@ func (n node) unsqueeze() *tensor {
 func (n node) transpose() *tensor {
 	x, order := n.in(0), n.integers("perm")
 	if order == nil {
-		order = indices(len(x.dims))
+		order = subset.All(len(x.dims))
 		slices.Reverse(order)
 	}
-	n.require(slices.Equal(slices.Sorted(slices.Values(order)), indices(len(x.dims))), "perm is not an order of %d axes", len(x.dims))
+	n.require(slices.Equal(slices.Sorted(slices.Values(order)), subset.All(len(x.dims))), "perm is not an order of %d axes", len(x.dims))
 	return n.transposed(x, order)
 }
 
@@ -145,7 +146,7 @@ func span(start, end, step, dim int) (first, count int) {
 func (n node) slice() *tensor {
 	x, starts, ends, axes, steps := n.in(0), n.list(1, "starts"), n.list(2, "ends"), n.list(3, "axes"), n.list(4, "")
 	if axes == nil {
-		axes = indices(len(starts))
+		axes = subset.All(len(starts))
 	}
 	if steps == nil {
 		steps = slices.Repeat([]int{1}, len(starts))
@@ -218,7 +219,7 @@ func (n node) pad() *tensor {
 	mode := n.text("mode", "constant")
 	n.require(mode == "reflect" || mode == "constant" && n.scalar(2, "value", 0) == 0, "only padding with zeros or by reflection is supported")
 	if axes == nil {
-		axes = indices(len(x.dims))
+		axes = subset.All(len(x.dims))
 	}
 	n.require(len(pads) == 2*len(axes), "it has %d pads for %d axes", len(pads), len(axes))
 	first, dims := make([]int, len(x.dims)), slices.Clone(x.dims)

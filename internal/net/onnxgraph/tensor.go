@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"pupil/internal/base/subset"
 	"pupil/internal/net/graph"
 	"pupil/storage/safetensors"
 )
@@ -42,7 +43,7 @@ func laid(value int, dims, order []int) *tensor {
 	return view(value, dims, strides)
 }
 
-func rowMajor(dims []int) []int { return laid(0, dims, indices(len(dims))).strides }
+func rowMajor(dims []int) []int { return laid(0, dims, subset.All(len(dims))).strides }
 
 func size(dims []int) int {
 	n := 1
@@ -50,23 +51,6 @@ func size(dims []int) int {
 		n *= d
 	}
 	return n
-}
-
-// indices are 0, 1, and so on.
-func indices(n int) []int {
-	list := make([]int, n)
-	for i := range list {
-		list[i] = i
-	}
-	return list
-}
-
-func permuted(list, order []int) []int {
-	out := make([]int, len(order))
-	for i, axis := range order {
-		out[i] = list[axis]
-	}
-	return out
 }
 
 // with is a copy of dims in which one is changed.
@@ -92,7 +76,7 @@ func runs(dims, strides []int) (list []graph.Run) {
 
 // arrange is a value of a shape that has x's elements with the axes in some order. It is x's own if that has them so.
 func (n node) arrange(x *tensor, order []int, s graph.Shape) int {
-	list := runs(permuted(x.dims, order), permuted(x.strides, order))
+	list := runs(subset.Pick(x.dims, order), subset.Pick(x.strides, order))
 	if (len(list) == 0 || len(list) == 1 && list[0].Step == 1) && n.Values[x.value] == s {
 		return x.value
 	}
@@ -109,7 +93,7 @@ type layout struct {
 func (n node) layoutOf(x *tensor, channels []bool) layout {
 	l := layout{shape: graph.Shape{H: 1, W: 1, C: 1}}
 	var inner []int
-	for _, axis := range slices.SortedStableFunc(slices.Values(indices(len(x.dims))), func(a, b int) int { return cmp.Compare(x.strides[b], x.strides[a]) }) {
+	for _, axis := range slices.SortedStableFunc(slices.Values(subset.All(len(x.dims))), func(a, b int) int { return cmp.Compare(x.strides[b], x.strides[a]) }) {
 		switch d := x.dims[axis]; {
 		case channels[axis]:
 			inner, l.shape.C = append(inner, axis), l.shape.C*d
@@ -189,7 +173,7 @@ func (n node) reshaped(x *tensor, dims []int) *tensor {
 		}
 		last := &left[len(left)-1]
 		if last.Count%d != 0 { // the axis would take steps of two sizes
-			copied := n.arrange(x, indices(len(x.dims)), graph.Shape{H: 1, W: 1, C: size(dims)})
+			copied := n.arrange(x, subset.All(len(x.dims)), graph.Shape{H: 1, W: 1, C: size(dims)})
 			return view(copied, dims, rowMajor(dims))
 		}
 		strides[i], *last = last.Step, graph.Run{Count: last.Count / d, Step: last.Step * d}
@@ -217,7 +201,7 @@ func (x *tensor) steps() []int {
 }
 
 func (n node) transposed(x *tensor, order []int) *tensor {
-	return n.restrided(x, permuted(x.dims, order), permuted(x.steps(), order))
+	return n.restrided(x, subset.Pick(x.dims, order), subset.Pick(x.steps(), order))
 }
 
 // broadcast is the shape that two shapes are repeated to, as in NumPy.

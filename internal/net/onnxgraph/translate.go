@@ -8,6 +8,7 @@ import (
 
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
+	"pupil/internal/base/subset"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/onnxfile"
 	"pupil/storage/safetensors"
@@ -233,9 +234,9 @@ func (n node) output(name string) int {
 		return n.asMap(x)
 	}
 	if s := n.Values[x.value]; s.Len() == size(x.dims) && (len(x.dims) > 2 || s.H*s.W == 1) {
-		return n.arrange(x, indices(len(x.dims)), s)
+		return n.arrange(x, subset.All(len(x.dims)), s)
 	}
-	return n.arrange(x, indices(len(x.dims)), graph.Shape{H: 1, W: 1, C: size(x.dims)})
+	return n.arrange(x, subset.All(len(x.dims)), graph.Shape{H: 1, W: 1, C: size(x.dims)})
 }
 
 // bind lists the tensors of a graph's operations as its parameters, and moves their values into a state.

@@ -45,7 +45,7 @@ func compute(t testing.TB, g *graph.Graph, images []float32, c infer.FreezeConfi
 		t.Fatal(err)
 	}
 	distinct := slices.Compact(slices.Sorted(slices.Values(values)))
-	i, err := infer.New(frozen, infer.Config{Batch: len(images) / g.Values[0].Len(), Values: distinct, Slots: make(chan struct{}, threads)})
+	i, err := infer.New(frozen, infer.Config{Batch: len(images) / g.Values[0].Len(), Values: distinct, Places: make(chan struct{}, threads)})
 	if err == nil {
 		err = i.Run(images)
 	}

@@ -27,7 +27,7 @@ func (g *tape) prefix(layers []graph.Op, frozen int) (int, error) {
 	if !g.train.config.FreezeNorms && !g.net.SteadyStages || frozen < 1 {
 		return 0, nil
 	}
-	p := &prefix{train: g.train, config: infer.Config{Batch: g.batch, Slots: g.train.config.Slots}}
+	p := &prefix{train: g.train, config: infer.Config{Batch: g.batch, Places: g.train.config.Places}}
 	for _, l := range layers[:frozen] {
 		if slices.ContainsFunc(layers[frozen:], func(later graph.Op) bool { return slices.Contains(later.In, l.Out) }) {
 			p.config.Values = append(p.config.Values, l.Out)

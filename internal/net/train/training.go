@@ -40,15 +40,35 @@ func Check(n *graph.Graph) error {
 	return nil
 }
 
-// Config is what a lane's graph needs besides the network and its state; nn.TrainingConfig describes the fields.
+// Criterion is a loss. It is called in the forward pass with the network's outputs, [batch, width] each or a map, in the order
+// of Config.Outputs, and fills every element of gradients, of the same shapes, with the derivative of the loss
+// that is to be descended. The slices are valid during the call. It may block, for example on a sum over all lanes. Its
+// error ends the run.
+type Criterion func(features, gradients [][]float32) (loss float64, err error)
+
+// Config is what a lane's graph needs besides the network and its state.
 type Config struct {
-	Batch, Freeze         int
-	FreezeNorms           bool
-	Outputs               []graph.Output
-	Loss                  func(features, gradients [][]float32) (loss float64, err error)
-	Gradients, Statistics []float32
-	Slots                 chan struct{}
-	OnGradient            func(param int)
+	Batch   int            // images of a run
+	Outputs []graph.Output // what Loss sees: one or more, each once
+	Loss    Criterion
+
+	// Freeze is the number of stages, from the first, that have no backward pass; their gradients are 0. A stage begins at each stride.
+	Freeze int
+
+	// FreezeNorms has batch norms use State.Buffers, as in inference, and hand these on as Statistics. Their scales and shifts still learn.
+	FreezeNorms bool
+
+	Gradients  []float32 // written by each run: laid out like State.Params
+	Statistics []float32 // written by each run: batch mean and unbiased batch variance, laid out like State.Buffers
+
+	// Places bounds how many goroutines compute. Where it has room, operations share their work with others, each of which
+	// puts a value in meanwhile; the one that calls Run is not counted. Nil: Run computes alone. No bit depends on it.
+	Places chan struct{}
+
+	// OnGradient is called in the backward pass when the gradient of Params()[param] has been written, once for each
+	// parameter, from the last to the first. Parameters without influence (a classifier when Outputs has no
+	// Logits) have gradient 0. Statistics are complete when the first call comes. Nil: no calls.
+	OnGradient func(param int)
 }
 
 // Training is the graph of one lane: forward, loss and backward of a batch. It is not safe for concurrent use.
@@ -102,7 +122,7 @@ func build(n *graph.Graph, s *graph.State, c Config) (*Training, error) {
 // build adds the whole graph of a step. It may be called more than once.
 func (t *Training) build(g *tape, outputs []int) error {
 	t.tape, t.nodes, t.wrt = g, map[int]symbol{}, nil
-	g.ws.Share(t.config.Slots)
+	g.ws.Share(t.config.Places)
 	if err := g.forward(outputs); err != nil {
 		return err
 	}
@@ -134,7 +154,8 @@ func checkOutputs(n *graph.Graph, outputs []graph.Output) error {
 	return Check(n)
 }
 
-// Run computes loss, gradients and batch statistics of images [batch, height, width, channels].
+// Run computes loss, gradients and batch statistics of images [batch, height, width, channels]. After an error, which is the criterion's own where
+// it comes from there, gradients and statistics are partly written; another Run may follow.
 func (t *Training) Run(images []float32) error {
 	defer t.tape.ws.Join()
 	return t.tape.run(images)

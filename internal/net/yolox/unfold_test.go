@@ -9,6 +9,7 @@ import (
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
 	"pupil/internal/net/onnxfile"
+	"pupil/internal/net/train"
 	"pupil/internal/net/yolox"
 	"pupil/internal/tools/testonnx"
 	"pupil/storage/safetensors"
@@ -33,7 +34,7 @@ func TestUnfold(t *testing.T) {
 	for i := range images {
 		images[i] = float32(r.IntN(256)) / 255
 	}
-	logits := func(c nn.TrainingConfig) (values []float32) {
+	logits := func(c train.Config) (values []float32) {
 		c.Batch, c.Outputs, c.Gradients, c.Statistics = batch, []graph.Output{graph.Logits}, make([]float32, len(s.Params)), make([]float32, len(s.Buffers))
 		c.Loss = func(outputs, _ [][]float32) (float64, error) {
 			values = slices.Clone(outputs[0])
@@ -44,12 +45,12 @@ func TestUnfold(t *testing.T) {
 		must(step.Run(images))
 		return values
 	}
-	want, was := logits(nn.TrainingConfig{FreezeNorms: true}), yolox.Folded(n.Graph(), s)
+	want, was := logits(train.Config{FreezeNorms: true}), yolox.Folded(n.Graph(), s)
 	must(yolox.Unfold(n.Graph(), s, slices.Collect(slices.Chunk(images, len(images)/batch))))
 	if is := yolox.Folded(n.Graph(), s); is || !was {
 		t.Errorf("folded before: %v; and after: %v", was, is)
 	}
-	for _, c := range []nn.TrainingConfig{{FreezeNorms: true}, {}, {Freeze: 3}} {
+	for _, c := range []train.Config{{FreezeNorms: true}, {}, {Freeze: 3}} {
 		if !slices.EqualFunc(logits(c), want, func(a, b float32) bool { return math.Abs(float64(a-b)) < 1e-4 }) {
 			t.Errorf("the logits differ with %d frozen stages, and frozen norms: %v", c.Freeze, c.FreezeNorms)
 		}

@@ -57,7 +57,7 @@ func Open(name string) (*Network, error) {
 }
 
 func sweep(prefix string) {
-	list, err := run("ip", "netns", "list")
+	list, err := Output("ip", "netns", "list")
 	if err != nil {
 		return
 	}
@@ -73,17 +73,18 @@ func sweep(prefix string) {
 
 // remove kills what is left in a namespace, and deletes it with its devices.
 func remove(name string) {
-	if pids, err := run("ip", "netns", "pids", name); err == nil {
+	if pids, err := Output("ip", "netns", "pids", name); err == nil {
 		for _, word := range strings.Fields(pids) {
 			if pid, err := strconv.Atoi(word); err == nil {
 				_ = syscall.Kill(pid, syscall.SIGKILL)
 			}
 		}
 	}
-	_, _ = run("ip", "netns", "del", name)
+	_, _ = Output("ip", "netns", "del", name)
 }
 
-func run(argv ...string) (string, error) {
+// Output runs a program and returns what it has written.
+func Output(argv ...string) (string, error) {
 	out, err := exec.Command(argv[0], argv[1:]...).CombinedOutput()
 	if err != nil {
 		return "", fmt.Errorf("%s: %w: %s", strings.Join(argv, " "), err, strings.TrimSpace(string(out)))
@@ -93,7 +94,7 @@ func run(argv ...string) (string, error) {
 
 func all(steps ...[]string) error {
 	for _, argv := range steps {
-		if _, err := run(argv...); err != nil {
+		if _, err := Output(argv...); err != nil {
 			return err
 		}
 	}
@@ -101,7 +102,7 @@ func all(steps ...[]string) error {
 }
 
 func (n *Network) add(name string) error {
-	if _, err := run("ip", "netns", "add", name); err != nil {
+	if _, err := Output("ip", "netns", "add", name); err != nil {
 		return err
 	}
 	n.made = append(n.made, name)
@@ -116,7 +117,7 @@ func (n *Network) Close() {
 		remove(name)
 	}
 	if len(n.made) > 0 {
-		_, _ = run("ip", "link", "del", n.up) // the kernel may have taken it away with its other end already
+		_, _ = Output("ip", "link", "del", n.up) // the kernel may have taken it away with its other end already
 	}
 	n.made = nil
 }
@@ -170,7 +171,7 @@ func (h *Host) Limit(bucket ...string) error {
 
 // Sent returns the bytes that the host has sent since its link was limited, including the headers of all frames.
 func (h *Host) Sent() (int64, error) {
-	out, err := run("tc", "-n", h.Name, "-statistics", "-json", "qdisc", "show", "dev", Device, "root")
+	out, err := Output("tc", "-n", h.Name, "-statistics", "-json", "qdisc", "show", "dev", Device, "root")
 	if err != nil {
 		return 0, err
 	}

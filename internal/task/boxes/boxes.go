@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/net/anchor"
 	"pupil/internal/task"
@@ -23,7 +24,7 @@ func (Task) Logits(m dataset.Manifest) []string { return m.Classes }
 func (Task) Name() string { return target.Boxes }
 
 // Read takes the boxes from labelling tools' exports or from a packed dataset.
-func (Task) Read(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error) {
+func (Task) Read(ctx context.Context, place string, o source.Options) (dataset.Parts, error) {
 	return task.ReadTargets(ctx, target.Boxes, place, o)
 }
 

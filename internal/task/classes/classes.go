@@ -8,6 +8,7 @@ import (
 
 	"pupil/internal/base/plural"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/learn/frequency"
@@ -24,7 +25,7 @@ type Task struct{}
 func (Task) Name() string { return "classes" }
 
 // Read takes the classes from folders, file names, tables or a packed dataset.
-func (Task) Read(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error) {
+func (Task) Read(ctx context.Context, place string, o source.Options) (dataset.Parts, error) {
 	parts, err := dataset.OpenParts(ctx, place, o)
 	if err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 
 	"pupil/internal/base/plural"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
@@ -25,7 +26,7 @@ type Task struct{}
 func (Task) Name() string { return target.Number }
 
 // Read takes the numbers from a table or a packed dataset. The classes of the parts are the bins, which are chosen for the first part.
-func (Task) Read(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error) {
+func (Task) Read(ctx context.Context, place string, o source.Options) (dataset.Parts, error) {
 	if o.Classes != nil {
 		return nil, errors.New("a number has no classes; leave out --classes")
 	}

@@ -104,14 +104,14 @@ func balanced(heat []float32, classes int) (weights []float64) {
 }
 
 // Find implements Guesser. An object's box is the mean of those of its patches.
-func (c *Centres) Find(values []float32) (found []Found) {
+func (c *Centres) Find(values []float32) (found []boxes.Found) {
 	if c.shape == nil {
 		return nil
 	}
 	for left := c.votes(values); len(left) > 0; {
 		best, total := left[0], 0.0
 		var sum target.Rect
-		left = slices.DeleteFunc(left, func(f Found) bool {
+		left = slices.DeleteFunc(left, func(f boxes.Found) bool {
 			if f.Class != best.Class || f.Box.IoU(best.Box) <= same {
 				return false
 			}
@@ -121,7 +121,7 @@ func (c *Centres) Find(values []float32) (found []Found) {
 			}
 			return true
 		})
-		found = append(found, Found{Class: best.Class, Score: min(1, best.Score*boxes.Sure/sure), Box: sum.Scaled(1/total, 1/total).Within(whole)})
+		found = append(found, boxes.Found{Class: best.Class, Score: min(1, best.Score*boxes.Sure/sure), Box: sum.Scaled(1/total, 1/total).Within(whole)})
 	}
 	return found
 }
@@ -129,12 +129,12 @@ func (c *Centres) Find(values []float32) (found []Found) {
 var whole = target.Rect{0, 0, 1, 1}
 
 // votes returns the box of each patch that may show an object, the highest first.
-func (c *Centres) votes(values []float32) (votes []Found) {
+func (c *Centres) votes(values []float32) (votes []boxes.Found) {
 	const faintest = 0.15
-	rows, best := vector.Flat(values, c.width), make([]Found, c.grid*c.grid)
+	rows, best := vector.Flat(values, c.width), make([]boxes.Found, c.grid*c.grid)
 	c.heat.Logits(rows, 1, func(patch int, heights []float32) {
 		k := vector.Argmax(heights)
-		best[patch] = Found{Class: k, Score: float64(heights[k])}
+		best[patch] = boxes.Found{Class: k, Score: float64(heights[k])}
 	})
 	c.shape.Logits(rows, 1, func(patch int, shape []float32) {
 		f, v := best[patch], vector.Convert[float64](shape)
@@ -146,12 +146,12 @@ func (c *Centres) votes(values []float32) (votes []Found) {
 			votes = append(votes, f)
 		}
 	})
-	slices.SortStableFunc(votes, func(a, b Found) int { return cmp.Compare(b.Score, a.Score) })
+	slices.SortStableFunc(votes, func(a, b boxes.Found) int { return cmp.Compare(b.Score, a.Score) })
 	return votes
 }
 
 // Judge implements Guesser.
-func (c *Centres) Judge(found [][]Found) (guesses []Guess) {
+func (c *Centres) Judge(found [][]boxes.Found) (guesses []Guess) {
 	for _, candidates := range found {
 		guesses = append(guesses, guessOf(candidates, c.classes))
 	}

@@ -5,6 +5,7 @@ import (
 
 	"pupil/internal/base/random"
 	"pupil/internal/data/target"
+	"pupil/internal/task/boxes"
 	"pupil/internal/task/detector"
 )
 
@@ -33,7 +34,7 @@ func TestCentresFindWhatWasAnnotated(t *testing.T) {
 	c := FitCentres([]Example{scene(0), scene(1), scene(2)}, classes, grid)
 	for seed := uint64(3); seed < 13; seed++ {
 		e := scene(seed)
-		guess := c.Judge([][]Found{c.Find(e.Values)})[0]
+		guess := c.Judge([][]boxes.Found{c.Find(e.Values)})[0]
 		if right, edits := mistakes(guess.Boxes, e.Boxes); right != 2 || edits != 0 {
 			t.Errorf("scene %d has %v, and the guess is %v", seed, e.Boxes, guess)
 		}
@@ -47,14 +48,14 @@ func TestCentresWithoutBoxes(t *testing.T) {
 }
 
 func TestDoubtIsHighestAtTheThreshold(t *testing.T) {
-	doubt := func(score float64) float64 { return guessOf([]Found{{Score: score}}, classes).Doubt }
+	doubt := func(score float64) float64 { return guessOf([]boxes.Found{{Score: score}}, classes).Doubt }
 	if doubt(0.5) != 1 || doubt(0.95) > 0.11 || doubt(0.25) != 0.5 {
 		t.Error(doubt(0.5), doubt(0.95), doubt(0.25))
 	}
 }
 
 func TestWordsAreNeededForAClassWithoutBoxes(t *testing.T) {
-	words, found := Words{&detector.Head{Classes: classes}}, [][]Found{{{Class: 1, Score: 0.8}, {Class: 0, Score: 0.05}}}
+	words, found := Words{&detector.Head{Classes: classes}}, [][]boxes.Found{{{Class: 1, Score: 0.8}, {Class: 0, Score: 0.05}}}
 	for annotated, want := range map[string]bool{"large": true, "small": false} {
 		if got := words.SeesUnannotated(found, []target.Box{{Class: annotated}}); got != want {
 			t.Errorf("with a box of %s: %t", annotated, got)

@@ -24,13 +24,13 @@ func FitWords(ctx context.Context, h *detector.Head, examples []Example) (Words,
 }
 
 // Find implements Guesser.
-func (w Words) Find(values []float32) []Found {
+func (w Words) Find(values []float32) []boxes.Found {
 	const faint = detector.Threshold / 5 // below which a box is background at any threshold
 	return slices.Clone(slices.DeleteFunc(w.Head.Find(values), func(f boxes.Found) bool { return f.Score < faint }))
 }
 
 // Judge implements Guesser. Each class gets its threshold from the images.
-func (w Words) Judge(found [][]Found) (guesses []Guess) {
+func (w Words) Judge(found [][]boxes.Found) (guesses []Guess) {
 	var thresholds []float64
 	for _, c := range detector.Survey(found, len(w.Classes)) {
 		thresholds = append(thresholds, c.Threshold)
@@ -45,7 +45,7 @@ func (w Words) Judge(found [][]Found) (guesses []Guess) {
 // The head must not have been fitted.
 func (w Words) Fail(examples []Example) bool {
 	const chance = 3 // edits that one odd image can take
-	var found [][]Found
+	var found [][]boxes.Found
 	for _, e := range examples {
 		found = append(found, w.Find(e.Values))
 	}
@@ -58,7 +58,7 @@ func (w Words) Fail(examples []Example) bool {
 }
 
 // Seen returns the classes that the candidates of some images clearly show. A job refuses to learn any other from its name.
-func (w Words) Seen(found [][]Found) (seen []string) {
+func (w Words) Seen(found [][]boxes.Found) (seen []string) {
 	for class, c := range detector.Survey(found, len(w.Classes)) {
 		if c.Clearest >= detector.Visible {
 			seen = append(seen, w.Classes[class])
@@ -68,7 +68,7 @@ func (w Words) Seen(found [][]Found) (seen []string) {
 }
 
 // SeesUnannotated reports whether a class is seen that no annotated box has. Only words can find such a class.
-func (w Words) SeesUnannotated(found [][]Found, annotated []target.Box) bool {
+func (w Words) SeesUnannotated(found [][]boxes.Found, annotated []target.Box) bool {
 	return slices.ContainsFunc(w.Seen(found), func(class string) bool {
 		return !slices.ContainsFunc(annotated, func(b target.Box) bool { return b.Class == class })
 	})

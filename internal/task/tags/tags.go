@@ -9,6 +9,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/random/elementary"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/net/encode"
 	"pupil/internal/net/graph"
@@ -23,7 +24,7 @@ type Task struct{}
 func (Task) Name() string { return target.Tags }
 
 // Read takes the tags from tables, labelling tools' exports, folders, XMP sidecars or a packed dataset.
-func (Task) Read(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error) {
+func (Task) Read(ctx context.Context, place string, o source.Options) (dataset.Parts, error) {
 	return task.ReadTargets(ctx, target.Tags, place, o)
 }
 

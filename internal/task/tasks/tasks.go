@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/task"
 	"pupil/internal/task/boxes"
@@ -74,7 +75,7 @@ func CheckDataset(name string, m dataset.Manifest) error {
 
 // Read finds the images at a place, with their labels for the task in the options. Without one it reads classes, unless the labels are plainly for
 // another task.
-func Read(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error) {
+func Read(ctx context.Context, place string, o source.Options) (dataset.Parts, error) {
 	t, err := Find(o.Task)
 	if err != nil {
 		return nil, err

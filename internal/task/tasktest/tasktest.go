@@ -16,6 +16,7 @@ import (
 	"pupil/augment"
 	"pupil/augment/sheet"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
@@ -45,7 +46,7 @@ func (p Position) Traits() task.Traits {
 }
 
 // Read takes the positions from the ends of file names such as a_0.25.png, unless the images are packed.
-func (p Position) Read(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error) {
+func (p Position) Read(ctx context.Context, place string, o source.Options) (dataset.Parts, error) {
 	parts, err := task.ReadImages(ctx, p.Name(), place, o)
 	for _, s := range parts {
 		for i, m := range s.Images {

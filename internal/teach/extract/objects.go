@@ -20,15 +20,9 @@ import (
 
 // This file holds what a teacher that detects adds to Teach.
 
-// Words are what a detector is to find.
-type Words = model.Words
-
-// ErrWords says that a model cannot read them. Test for it with errors.Is.
-var ErrWords = model.ErrWords
-
 // Glance returns the objects that a detector finds in a few images with at least some score, as their targets. It takes each image in the tiles that it
 // needs. progress may be nil.
-func Glance(ctx context.Context, address string, w Words, least float64, sample []dataset.Image, progress func(done int)) (targets []string, err error) {
+func Glance(ctx context.Context, address string, w model.Words, least float64, sample []dataset.Image, progress func(done int)) (targets []string, err error) {
 	x, err := Open(ctx, feature.Spec{Address: address, Int8: transformer.QuantizingPays()})
 	if err != nil {
 		return nil, err

@@ -30,7 +30,7 @@ func (o Options) Open(ctx context.Context) (*setup.Job, error) {
 		Teacher: &o.Teacher, Views: o.Views, Student: job.Student{Size: o.DefaultSize}, Steps: 1, Batch: 1, Lanes: 1,
 	}
 	spec.Resolve(o.Folder)
-	return setup.OpenLook(ctx, spec, nil)
+	return setup.OpenWarm(ctx, spec, nil, nil)
 }
 
 // Teach is the function [Teach] for these images.

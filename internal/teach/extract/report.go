@@ -165,4 +165,4 @@ func (l *Result) takeFeatures(file []byte, sums []string) error {
 type refusal string
 
 func (r refusal) Error() string      { return string(r) }
-func (refusal) Is(target error) bool { return target == ErrWords }
+func (refusal) Is(target error) bool { return target == model.ErrWords }

@@ -15,7 +15,7 @@ func Share(ctx context.Context, spec *job.Spec, store storage.Bucket, progress f
 	if cache == nil {
 		return 0, err
 	}
-	j, err := setup.OpenLook(ctx, spec, nil)
+	j, err := setup.OpenWarm(ctx, spec, nil, nil)
 	if err != nil {
 		return 0, err
 	}

@@ -39,7 +39,7 @@ func (b *coreBench) compare(ctx context.Context, file string) error {
 	if runtime.GOOS != "linux" {
 		return errors.New("this benchmark needs Linux")
 	}
-	spec, err := job.LoadWith(file, b.sets)
+	spec, err := job.Load(file, b.sets)
 	if err != nil {
 		return err
 	}

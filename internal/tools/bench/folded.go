@@ -11,7 +11,7 @@ import (
 	"pupil/internal/cli/config"
 	"pupil/internal/model"
 	"pupil/internal/net/graph"
-	"pupil/internal/net/nn"
+	"pupil/internal/net/train"
 	"pupil/internal/zoo/trained"
 	"pupil/internal/zoo/weights"
 )
@@ -68,7 +68,7 @@ func (c *foldedContest) measure(ctx context.Context, p *process, name string) er
 		return err
 	}
 	gradients := make([]float32, len(m.State.Params))
-	lane, err := m.Network.NewTraining(m.State, nn.TrainingConfig{
+	lane, err := m.Network.NewTraining(m.State, train.Config{
 		Batch: c.batch, Outputs: []graph.Output{graph.Pooled}, Gradients: gradients,
 		Loss: func(_, gradients [][]float32) (float64, error) {
 			for i := range gradients[0] {

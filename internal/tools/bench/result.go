@@ -91,7 +91,7 @@ func (f resultFlags) keep(r result) error {
 // keepModels records the models of a run with --best, given its student's result. The teacher of a cascade takes long, and is measured only if the run
 // had no limit.
 func (f resultFlags) keepModels(ctx context.Context, student result, t training) error {
-	spec, err := job.Load(t.Init.Job)
+	spec, err := job.Load(t.Init.Job, nil)
 	if err != nil {
 		return err
 	}

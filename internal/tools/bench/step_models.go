@@ -8,6 +8,7 @@ import (
 	"pupil/internal/base/random"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
+	"pupil/internal/net/train"
 	"pupil/internal/task/objective"
 	"pupil/loss"
 )
@@ -79,7 +80,7 @@ func (m *models) calibrate() error {
 	images := min(4, m.pair.batch)
 	for _, name := range []string{"teacher", "student"} {
 		n, s, input := m.network(name)
-		t, err := n.NewTraining(s, nn.TrainingConfig{
+		t, err := n.NewTraining(s, train.Config{
 			Batch: images, Outputs: []graph.Output{graph.Logits},
 			Loss:      func(_, gradients [][]float32) (float64, error) { clear(gradients[0]); return 0, nil },
 			Gradients: make([]float32, len(s.Params)), Statistics: s.Buffers,

@@ -77,7 +77,7 @@ func (b *stepTrace) compare(ctx context.Context, file string) error {
 	if b.steps < 1 || b.link < 1 || len(b.machines) == 0 || slices.Min(b.machines) < 1 {
 		return config.Usagef("--machines, --steps and --link must be at least 1")
 	}
-	spec, err := job.LoadWith(file, b.sets)
+	spec, err := job.Load(file, b.sets)
 	if err != nil {
 		return err
 	}

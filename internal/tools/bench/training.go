@@ -15,14 +15,14 @@ import (
 	"time"
 
 	"pupil/coordinator/plan"
-	"pupil/coordinator/run/local"
 	"pupil/internal/base/system"
+	"pupil/internal/evaluate"
 	"pupil/internal/learn/featurecache"
 )
 
 // training is the result of `coordinator train`, and what it took.
 type training struct {
-	local.Summary
+	evaluate.Summary
 	Init plan.Result `json:"init"`
 
 	Recipe string `json:"recipe"` // the fingerprint of its task

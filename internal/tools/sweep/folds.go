@@ -11,6 +11,7 @@ import (
 
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
 	"pupil/storage/location"
 )
 
@@ -20,7 +21,7 @@ func (s *sweep) packFolds(ctx context.Context, images, folder string) (string, e
 	if s.Folds < max(2, s.Seeds) {
 		return "", fmt.Errorf("the sweep file has folds: %d; --images needs one for each of its %d seeds, and 2 at least", s.Folds, s.Seeds)
 	}
-	all, err := dataset.OpenSourceWith(ctx, images, dataset.SourceOptions{})
+	all, err := dataset.OpenSource(ctx, images, source.Options{})
 	if err != nil {
 		return "", err
 	}
@@ -32,7 +33,7 @@ func (s *sweep) packFolds(ctx context.Context, images, folder string) (string, e
 	}
 	folder = filepath.Join(folder, fmt.Sprintf("images-%.6x", name.Sum(nil)))
 	place := filepath.Join(folder, "{seed}")
-	if exists(filepath.Join(folder, strconv.Itoa(s.Seeds), source.SplitTest)) {
+	if exists(filepath.Join(folder, strconv.Itoa(s.Seeds), splitname.Test)) {
 		return place, nil
 	}
 	rest, before := all, []dataset.Image(nil) // the folds after the seed's, and those before it
@@ -45,10 +46,10 @@ func (s *sweep) packFolds(ctx context.Context, images, folder string) (string, e
 		train.Images = slices.Concat(rest.Images, before)
 		before = append(before, test.Images...)
 		to := filepath.Join(folder, strconv.Itoa(seed))
-		if err := pack(ctx, &train, s.PerClass, filepath.Join(to, source.SplitTrain)); err != nil {
+		if err := pack(ctx, &train, s.PerClass, filepath.Join(to, splitname.Train)); err != nil {
 			return "", err
 		}
-		if err := pack(ctx, test, 0, filepath.Join(to, source.SplitTest)); err != nil {
+		if err := pack(ctx, test, 0, filepath.Join(to, splitname.Test)); err != nil {
 			return "", err
 		}
 	}

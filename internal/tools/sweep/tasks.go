@@ -53,7 +53,7 @@ func (s *sweep) task(i, seed int, more []string) (t *task, err error) {
 		o = strings.ReplaceAll(o, "{teacher}", cmp.Or(s.teacher, "{teacher}"))
 		t.sets = append(t.sets, strings.ReplaceAll(o, "{seed}", strconv.Itoa(seed)))
 	}
-	if t.spec, err = job.LoadWith(s.Job, t.sets); err != nil {
+	if t.spec, err = job.Load(s.Job, t.sets); err != nil {
 		return nil, err
 	}
 	t.JobDigest = t.spec.Digest()

@@ -60,7 +60,7 @@ func TestAPIExamples(t *testing.T) {
 			t.Fatalf("no event of the run: %v in\n%s", err, out)
 		}
 	}
-	spec, err := job.Load(file)
+	spec, err := job.Load(file, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/plan"
-	"pupil/coordinator/run/local"
+	"pupil/internal/evaluate"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
 	"pupil/internal/tools/testcluster"
@@ -51,7 +51,7 @@ func TestBest(t *testing.T) {
 	t.Parallel()
 	folder, programs := clothes(t, 40), testcluster.Build(t)
 	var s struct {
-		local.Summary
+		evaluate.Summary
 		Init plan.Result
 	}
 	testfile.JSON(t, runIn(t, folder, programs.Coordinator, "train few/train run --json --best=cascade"+hasty(fashionTeacher())), &s)
@@ -93,7 +93,7 @@ func TestBestOnACluster(t *testing.T) {
 	c.StartWorker("w0")
 	c.StartWorker("w1")
 	awaitWorkers(c, 2)
-	var s local.Summary
+	var s evaluate.Summary
 	out := filepath.Join(folder, "out")
 	c.JSON(&s, append([]string{"train", filepath.Join(folder, "few", "train"), out, "--unlabelled", filepath.Join(folder, "many"), "--for-cluster", "--run", "few", "--best=cascade"},
 		strings.Fields(hasty(fashionTeacher()))...)...)
@@ -127,7 +127,7 @@ func TestBestOfOtherLabels(t *testing.T) {
 		"number": {"few/train number --best --labels few/height.csv --task number" + hasty(fashionTeacher()) + " --set steps=2", job.BestTeacher, `"range":\[`},
 		"names":  {"many names --best=cascade --classes shoe,shirt" + hasty(reader), job.BestCascade, `"answered_by":`},
 	} {
-		var s local.Summary
+		var s evaluate.Summary
 		if testfile.JSON(t, runIn(t, folder, programs.Coordinator, "train --json "+c.flags), &s); s.Choice.Chosen != c.chosen {
 			t.Errorf("%s: %+v", name, s.Choice)
 		}

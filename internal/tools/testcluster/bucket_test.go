@@ -14,7 +14,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/run/chaos"
-	"pupil/coordinator/run/local"
+	"pupil/internal/evaluate"
 	"pupil/internal/job/wire"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
@@ -47,7 +47,7 @@ func TestTrainFromABucket(t *testing.T) {
 		return []string{"train", few, folder, "--unlabelled", many, "--teacher", teacher, "--start-from", "none", "--for-cluster", "--run", "clothes", "--minutes", "2"}
 	}
 	var first, again struct {
-		local.Summary
+		evaluate.Summary
 		Init *struct{ Train, Unlabelled int }
 	}
 	out := filepath.Join(t.TempDir(), "out")
@@ -92,14 +92,14 @@ func TestTrainFromABucket(t *testing.T) {
 	}
 	c.JSON(&runs, "list")
 	c.Use(b)
-	var extractor local.Summary
+	var extractor evaluate.Summary
 	c.JSON(&extractor, "train", many, filepath.Join(t.TempDir(), "extractor"), "--teacher", filepath.Join(out, wire.FeaturesName), "--start-from", "none",
 		"--for-cluster", "--minutes", "0.1", "--set", "steps=2", "--set", "student.width=0.25")
 	if n := extractor.Neighbours; n == nil || n.Among != 600 {
 		t.Errorf("taught by the extracted features: %+v", n)
 	}
 	c.Use(laptop)
-	var bare local.Summary
+	var bare evaluate.Summary
 	if c.JSON(&bare, "download", "from-a-url", filepath.Join(t.TempDir(), "bare")); bare.Steps != 2 || bare.WeightsSHA256 == "" || bare.Classifier != nil {
 		t.Errorf("%+v", bare)
 	}
@@ -118,7 +118,7 @@ func TestContinuingFromABucket(t *testing.T) {
 	c := testcluster.StartCoordinatorsOf(t, withKeys(t), 1, "--storage", store.URL(t, "runs"))
 	c.StartWorker("w")
 	awaitWorkers(c, 1)
-	train := func(name, start string, more ...string) (s local.Summary) {
+	train := func(name, start string, more ...string) (s evaluate.Summary) {
 		c.JSON(&s, append([]string{
 			"train", few, filepath.Join(t.TempDir(), name), "--start-from", start, "--for-cluster", "--minutes", "0.1", "--teacher", "none", "--set", "steps=10",
 		}, more...)...)
@@ -161,7 +161,7 @@ func TestUploads(t *testing.T) {
 	if said := submit("one", "--resume", "--wait"); !strings.Contains(said, "uploaded dataset.train") || strings.Contains(said, "uploaded teacher") {
 		t.Errorf("only the missing shard should be sent:\n%s", said)
 	}
-	var s local.Summary
+	var s evaluate.Summary
 	if testfile.JSON(t, testfile.Read(t, filepath.Join(c.Folder, "runs/one", wire.SummaryName)), &s); s.Steps != 3 || s.Outcome != "finished" || s.Loss == 0 || s.Classifier == nil {
 		t.Errorf("%+v", s)
 	}

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/run/local"
+	"pupil/internal/evaluate"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testscene"
@@ -33,7 +33,7 @@ func writeBudgetInputs(t *testing.T) string {
 }
 
 // exportWithin exports a run's student for a microcontroller, and compares the file with a budget and with what the run has said.
-func exportWithin(t *testing.T, folder string, run local.Summary, flash, ram int) (file exporter.Summary) {
+func exportWithin(t *testing.T, folder string, run evaluate.Summary, flash, ram int) (file exporter.Summary) {
 	t.Helper()
 	testfile.JSON(t, runIn(t, folder, testcluster.Build(t).Worker, "export "+run.Student+" --for micro --out model --json"), &file)
 	bytes, said := len(testfile.Read(t, folder+"/model/model.tflite")), run.Costs.Student
@@ -56,7 +56,7 @@ func TestClassifierWithinABudget(t *testing.T) {
 	if _, err := fmt.Sscanf(least, "--flash %dkB --ram %dkB", &flash, &ram); err != nil || refused.ProcessState.ExitCode() != 2 {
 		t.Fatalf("%v: %s", refused.ProcessState, said)
 	}
-	var one, two local.Summary
+	var one, two evaluate.Summary
 	testfile.JSON(t, runIn(t, folder, programs.Coordinator, train+least), &one)
 	if file := exportWithin(t, folder, one, 1000*flash, 1000*ram); *file.Accuracy != *one.Classifier.Accuracy || *file.Accuracy < 0.8 {
 		t.Errorf("the file has the accuracy %v, and the run %v", *file.Accuracy, *one.Classifier.Accuracy)
@@ -88,7 +88,7 @@ func TestDetectorWithinABudget(t *testing.T) {
 	runIn(t, folder, programs.Coordinator, "train boxes out --start-from start --flash 80kB --ram 130kB --minutes 0.1"+short)
 	testfile.Copy(t, folder+"/alone", folder+"/out/student")
 	for _, from := range []string{"out", "alone"} {
-		var updated local.Summary
+		var updated evaluate.Summary
 		testfile.JSON(t, runIn(t, folder, programs.Coordinator, "update "+from+" more"+short), &updated)
 		exportWithin(t, folder, updated, 80_000, 130_000)
 	}

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"pupil/internal/base/random"
+	"pupil/internal/net/encode"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
@@ -71,7 +72,7 @@ func TestTransformersInONNXRuntime(t *testing.T) {
 		file := filepath.Join(t.TempDir(), "teacher.onnx")
 		worker(t, "export", testmodel.Folder(t, name), "--size", fmt.Sprint(size), "--out", file)
 		got, want := inONNXRuntime(t, modules, file, testmodel.Pixels(size), 2, size), testmodel.Outputs(t, name)
-		for ours, theirs := range map[string]string{export.Features: "pooled", export.Logits: "logits"} {
+		for ours, theirs := range map[string]string{encode.Features: "pooled", encode.Logits: "logits"} {
 			reference := want[fmt.Sprint(size, "/", theirs)]
 			if d := testmodel.Distance(got[ours], reference); reference != nil && !(d < 1e-5) {
 				t.Errorf("%s: %s differ by %.2g", name, ours, d)

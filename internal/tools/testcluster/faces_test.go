@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/plan"
-	"pupil/coordinator/run/local"
+	"pupil/internal/evaluate"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testface"
 	"pupil/internal/tools/testfile"
@@ -41,7 +41,7 @@ func TestFaceStudent(t *testing.T) {
 
 	train := "train photos out --json --faces --minutes 0.1 --start-from none --teacher " + testface.Model(t, true) + finder +
 		" --set steps=30 --set student.size=32 --set student.width=0.25"
-	var s local.Summary
+	var s evaluate.Summary
 	testfile.JSON(t, runIn(t, folder, programs.Coordinator, train), &s)
 	if p := s.People; !s.Faces || p == nil || p.People != 4 || p.Faces != 24 || p.Teacher.Nearest != 1 || p.Student.Nearest < 0.9 {
 		t.Errorf("%+v", p)
@@ -105,7 +105,7 @@ func TestSplitsInABucket(t *testing.T) {
 	c.StartWorker("w0")
 	awaitWorkers(c, 1)
 	c.Use(b.With("PUPIL_S3_ACCESS_KEY=", "PUPIL_S3_SECRET_KEY="))
-	train := func(args ...string) (s local.Summary) {
+	train := func(args ...string) (s evaluate.Summary) {
 		const tiny = "train --for-cluster --minutes 0.1 --start-from none --set steps=2 --set student.size=32 --set student.width=0.25"
 		c.JSON(&s, append(strings.Fields(tiny), args...)...)
 		return s

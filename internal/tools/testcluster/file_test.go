@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"pupil/coordinator/run/local"
+	"pupil/internal/evaluate"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testscene"
@@ -33,7 +33,7 @@ func TestFileTeacher(t *testing.T) {
 	if v := one.Classifier.CrossValidated; v == nil || v.Teacher < 0.75 || one.MutualInformation == 0 {
 		t.Errorf("%+v, %+v", one, v)
 	}
-	sameWithTwoWorkers(t, one, func(storage, flags string) local.Summary {
+	sameWithTwoWorkers(t, one, func(storage, flags string) evaluate.Summary {
 		return u.do("run one/job/job.yaml --storage " + storage + " " + flags + short).Summary
 	})
 	expect(t, do(programs.Coordinator, "check few --model f.npy --json"), `"pictures": *199`, `"labels_checked": *true`)
@@ -74,7 +74,7 @@ func TestResultsTeacher(t *testing.T) {
 	if made := first.Init; made.Teacher != "r.json" || made.Look.Classes[0].Images != made.Train || first.Agreement == nil || first.Agreement.Images != made.HeldOutUnlabelled {
 		t.Errorf("%+v, %+v", made, first.Agreement)
 	}
-	sameWithTwoWorkers(t, first.Summary, func(storage, flags string) local.Summary {
+	sameWithTwoWorkers(t, first.Summary, func(storage, flags string) evaluate.Summary {
 		return u.do("run one/job/job.yaml --storage " + storage + " " + flags + short).Summary
 	})
 	u.refuse("init photos other --teacher r.json --classes wave", "NAME=NUMBER")

@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"pupil/coordinator/run/local"
 	"pupil/internal/base/sleep"
+	"pupil/internal/evaluate"
 	"pupil/internal/ops/netns"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
@@ -187,7 +187,7 @@ func TestClusterGuide(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	var there, fetched, here local.Summary
+	var there, fetched, here evaluate.Summary
 	a.run(t, "coordinator run cats/job/job.yaml --storage alone"+shorter)
 	testfile.JSON(t, testfile.Read(t, filepath.Join(a.folder, "cats/summary.json")), &there)
 	testfile.JSON(t, testfile.Read(t, filepath.Join(machines["laptop"].folder, "cats/summary.json")), &fetched)

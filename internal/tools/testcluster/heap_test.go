@@ -10,7 +10,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/plan"
-	"pupil/coordinator/run/local"
+	"pupil/internal/evaluate"
 	"pupil/internal/learn/featurefile"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
@@ -26,7 +26,7 @@ func TestWorkersPlan(t *testing.T) {
 	awaitWorkers(c, 2)
 	c.Use(testcluster.Build(t).With("PUPIL_FEATURE_CACHE_DIR=" + cache))
 	var s struct {
-		local.Summary
+		evaluate.Summary
 		Init plan.Result
 	}
 	c.JSON(&s, "train", filepath.Join(folder, "few"), filepath.Join(folder, "out"), "--unlabelled", filepath.Join(folder, "many"), "--for-cluster",

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"testing"
 
+	"pupil/internal/net/encode"
 	"pupil/internal/net/novelty"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/export"
@@ -66,7 +67,7 @@ func TestNoveltyInRuntimes(t *testing.T) {
 		}
 		files, inTFLite = append(files, write("tflite")), append(inTFLite, r)
 		got := rawInONNXRuntime(t, modules, write("onnxruntime"), pixels, 1, size, "uint8")
-		check("ONNX Runtime", append(got[export.Probabilities], got[export.Novelty]...), r)
+		check("ONNX Runtime", append(got[encode.Probabilities], got[export.Novelty]...), r)
 		if v.precision != export.Float32 {
 			continue
 		}

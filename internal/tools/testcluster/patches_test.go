@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/run/local"
+	"pupil/internal/evaluate"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 )
@@ -19,7 +19,7 @@ func TestPatchFeatures(t *testing.T) {
 	programs, folder := testcluster.Build(t), t.TempDir()
 	writeShapes(t, folder, "boxes", 12, 0)
 	runIn(t, folder, programs.Coordinator, "init few job --minutes 0.1 --hold-out 0.25 --start-from none")
-	run := func(storage, flags string) (s local.Summary) {
+	run := func(storage, flags string) (s evaluate.Summary) {
 		args := "run job/job.yaml --json --set steps=80 --set checkpoint.every=70 --set batch=4 --set lanes=2 --set student.width=0.125 --set student.size=64" +
 			" --set student.resize=64 --set teacher.head.fit=true --set teacher.head.components=8 --set teacher.size=32 --set collapse.used_classes=0" +
 			` --set loss=[{"name":"cross_entropy"},{"name":"prior_mutual_information","features":"map","standardize":false,"start":{"kl":1},"weight":5}]` +

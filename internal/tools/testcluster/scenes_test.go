@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/run/local"
+	"pupil/internal/evaluate"
 	"pupil/internal/job"
 	"pupil/internal/job/runfile"
 	"pupil/internal/job/setup"
@@ -32,7 +32,7 @@ func TestMasksAndBoxes(t *testing.T) {
 		writeShapes(t, folder, task, 16, 12)
 		made := runIn(t, folder, programs.Coordinator, "init few job --minutes 0.1 --unlabelled many --hold-out 0.25 --start-from none --teacher none")
 		expect(t, string(made), "--task "+task+`\); \d+ held out`)
-		run := func(storage, flags string) (s local.Summary) {
+		run := func(storage, flags string) (s evaluate.Summary) {
 			args := "run job/job.yaml --json --set steps=80 --set checkpoint.every=70 --set batch=8 --set lanes=2 --set student.width=0.25 --set student.size=64" +
 				" --set student.resize=64 --set teacher.size=32 --set teacher.head.fit=true --set loss.1.trust=0.2 --set teacher.model=" + teacher
 			if task == "masks" { // the teacher's answers then have both kinds and components
@@ -59,7 +59,7 @@ func TestBoxesFromYOLOX(t *testing.T) {
 	testfile.Write(t, filepath.Join(folder, "start", "model.onnx"), testonnx.YOLOX(64, 64, 3))
 	testfile.Write(t, filepath.Join(folder, "start", "config.json"), []byte(`{"classes": ["cat", "dog", "Disc"]}`))
 	runIn(t, folder, programs.Coordinator, "init few job --minutes 0.1 --unlabelled many --hold-out 0.25 --start-from start --teacher none --for frigate --set lanes=2")
-	run := func(storage, flags string) (s local.Summary) {
+	run := func(storage, flags string) (s evaluate.Summary) {
 		const args = "run job/job.yaml --json --set steps=80 --set checkpoint.every=70 --set student.size=64 --set student.resize=64 --set student.freeze=1"
 		testfile.JSON(t, runIn(t, folder, programs.Coordinator, args+" --set optimizer.learning_rate=0.005 --storage "+storage+" "+flags), &s)
 		return s
@@ -87,7 +87,7 @@ func TestBoxesFromYOLOX(t *testing.T) {
 
 	// Training that ruins a start which knows the classes leaves that start, with any workers.
 	runIn(t, folder, programs.Coordinator, "init more/few further --minutes 0.1 --hold-out 0.25 --start-from one/student --teacher none --set student.resize=64")
-	ruin := func(storage, flags string) (s local.Summary) {
+	ruin := func(storage, flags string) (s evaluate.Summary) {
 		const args = "run further/job.yaml --json --set steps=80 --set checkpoint.every=70 --set lanes=2 --set student.size=64 --set optimizer.weight_decay=400"
 		testfile.JSON(t, runIn(t, folder, programs.Coordinator, args+" --set optimizer.learning_rate=0.001 --storage kept-"+storage+" "+flags), &s)
 		return s
@@ -118,7 +118,7 @@ func TestBoxesFromONNX(t *testing.T) {
 	expect(t, plan("many all --teacher best.onnx"), `without annotations, for 2 classes`)
 	expect(t, plan("few mixed --unlabelled many --teacher best.onnx"), `the teacher labelled \d+ unlabelled images`)
 	plan("many job --teacher best.onnx --classes disc,square=1")
-	run := func(storage, flags string) (s local.Summary) {
+	run := func(storage, flags string) (s evaluate.Summary) {
 		const args = "run job/job.yaml --json --set steps=80 --set checkpoint.every=70 --set batch=8 --set student.width=0.25 --set student.size=64 --set student.resize=64"
 		testfile.JSON(t, runIn(t, folder, programs.Coordinator, args+" --storage "+storage+" "+flags), &s)
 		return s
@@ -143,7 +143,7 @@ func TestBoxesFromWords(t *testing.T) {
 	expect(t, string(runIn(t, folder, programs.Coordinator, "init many named --task boxes --classes disc"+flags)),
 		`63 images for training, without annotations, for 1 class \(--task boxes\); 9 more are held out`)
 	expect(t, string(runIn(t, folder, programs.Coordinator, "init few job --unlabelled many"+flags)), `the teacher labelled 63 unlabelled images`)
-	run := func(storage, flags string) (s local.Summary) {
+	run := func(storage, flags string) (s evaluate.Summary) {
 		args := "run job/job.yaml --json --set steps=80 --set checkpoint.every=70 --set batch=4 --set lanes=2 --set student.width=0.25 --set student.size=64" +
 			" --set student.resize=48 --set teacher.head.tiles=2 --set teacher.head.unlabelled=50" +
 			" --set student.pyramid=16 --set student.aligned=true --set views.mosaic=0.5"
@@ -173,7 +173,7 @@ func gathersWithoutPatches(t *testing.T, file string) {
 			t.Fatal(err)
 		}
 	}
-	spec, err := job.LoadWith(file, []string{"teacher.store=" + store})
+	spec, err := job.Load(file, []string{"teacher.store=" + store})
 	must(err)
 	j, err := setup.OpenRun(ctx, spec, runfile.Guard(mem.New()))
 	must(err)

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/run/local"
+	"pupil/internal/evaluate"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testface"
 	"pupil/internal/tools/testfile"
@@ -22,7 +22,7 @@ func TestShrunkFaceNetwork(t *testing.T) {
 	c := testcluster.StartCoordinators(t, 1)
 	c.StartWorker("w0")
 	awaitWorkers(c, 1)
-	var s local.Summary
+	var s evaluate.Summary
 	c.JSON(&s, strings.Fields("train "+folder+"/photos "+folder+"/out --for-cluster --shrink 0.5 --minutes 0.1 --set steps=10 --teacher "+teacher+finder)...)
 	if f := s.Fidelity; !s.Faces || f == nil || f.Cosine < 0.99 || f.Error > 0.1 || f.MultiplyAdds > 0.5 || s.Costs.Student.Megabytes >= s.Costs.Teacher.Megabytes {
 		t.Fatalf("%+v in %+v", f, s)
@@ -51,7 +51,7 @@ func TestShrunkClassifier(t *testing.T) {
 	testfile.Copy(t, folder+"/teacher", "../../../deploy/examples/fashion-teacher")
 	const train = "train photos out --teacher teacher --shrink 0.6 --minutes 0.1 --set steps=5"
 	expect(t, string(runIn(t, folder, programs.Coordinator, train)), `teacher .* MB .* ms`, `student .* MB .* ms`, "held-out images: the same class for")
-	var s local.Summary
+	var s evaluate.Summary
 	testfile.JSON(t, runIn(t, folder, programs.Coordinator, train+" --json"), &s)
 	if f := s.Fidelity; f == nil || *f.SameClass < 0.7 || f.Cosine < 0.9 || f.MultiplyAdds > 0.6 {
 		t.Errorf("%+v", f)
@@ -64,7 +64,7 @@ func TestShrunkClassifier(t *testing.T) {
 	}
 
 	photograph(t, folder+"/more/new.png", testface.Face{Person: 3000, X: 8, Y: 16, Cell: 8})
-	var updated local.Summary
+	var updated evaluate.Summary
 	testfile.JSON(t, runIn(t, folder, programs.Coordinator, "update out more next --minutes 0.1 --set steps=2 --json"), &updated)
 	if f := updated.Fidelity; f == nil || f.Cosine < 0.9 {
 		t.Errorf("after the update: %+v", f)

@@ -13,8 +13,8 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/plan"
-	"pupil/coordinator/run/local"
 	"pupil/internal/data/dataset"
+	"pupil/internal/evaluate"
 	"pupil/internal/job/wire"
 	"pupil/internal/ops/freeport"
 	"pupil/internal/ops/invitation"
@@ -70,7 +70,7 @@ func TestSpecimensOfTrain(t *testing.T) {
 		t.Fatal(err)
 	}
 	var s struct {
-		local.Summary
+		evaluate.Summary
 		Init plan.Result
 	}
 	testfile.JSON(t, in(t, b, folder, "coordinator", "update", "trained", "more", "updated", "--set", "steps=3", "--json"), &s)

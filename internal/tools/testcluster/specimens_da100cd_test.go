@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/plan"
-	"pupil/coordinator/run/local"
+	"pupil/internal/evaluate"
 	"pupil/internal/job"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
@@ -28,7 +28,7 @@ func TestSpecimensOfCascade(t *testing.T) {
 	b, more := testcluster.Build(t).With(genericKernels), filepath.Join(copyOf(t, "da100cd"), "more")
 	for _, unsure := range []string{"unsure", "arranged"} {
 		var s struct {
-			local.Summary
+			evaluate.Summary
 			Init plan.Result
 		}
 		testfile.JSON(t, in(t, b, more, "coordinator", "update", "cascade", unsure, "from-"+unsure, "--set", "steps=3", "--json"), &s)

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"pupil/coordinator/run/local"
+	"pupil/internal/evaluate"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 )
@@ -25,7 +25,7 @@ func TestTagsAndNumbers(t *testing.T) {
 	} {
 		made := do(programs.Coordinator, "init few/train "+c.task+" --minutes 0.1 --unlabelled many --start-from none --teacher "+teacher+" "+c.flags)
 		expect(t, string(made), "--task "+c.task+`\); \d+ held out`)
-		run := func(storage, flags string) (s local.Summary) {
+		run := func(storage, flags string) (s evaluate.Summary) {
 			args := "run " + c.task + "/job.yaml --json --set steps=80 --set student.width=0.25 --set checkpoint.every=70 --set dataset.refit=true --storage " + c.task + "/" + storage
 			testfile.JSON(t, do(programs.Coordinator, args+" "+flags), &s)
 			return s
@@ -44,7 +44,7 @@ func TestTagsAndNumbers(t *testing.T) {
 }
 
 // sameWithTwoWorkers runs a job of 80 steps again with two workers, and then its last steps once more, from the checkpoint before.
-func sameWithTwoWorkers(t *testing.T, one local.Summary, run func(storage, flags string) local.Summary) {
+func sameWithTwoWorkers(t *testing.T, one evaluate.Summary, run func(storage, flags string) evaluate.Summary) {
 	t.Helper()
 	two := run("two", "--workers 2")
 	for _, name := range []string{"checkpoints/00000080", "student", "measured", "summary.json", "trained.json", "raft"} {

@@ -16,8 +16,8 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/coordinator/run/local"
 	"pupil/internal/base/random"
+	"pupil/internal/evaluate"
 	"pupil/internal/task"
 	"pupil/internal/task/scene"
 	"pupil/internal/task/tasks"
@@ -116,7 +116,7 @@ func conforms(t *testing.T, programs testcluster.Binaries, each task.Task) {
 	}
 	train := "train photos run --minutes 0.1 --teacher " + teacher + " --start-from none --task " + each.Name() +
 		" --set steps=12 --set batch=8 --set student.width=0.25 --set checkpoint.every=4 --set checkpoint.keep_best=1 --set cooldown.patience=1 --set cooldown.every=4"
-	var trained local.Summary
+	var trained evaluate.Summary
 	testfile.JSON(t, runIn(t, folder, programs.Coordinator, train+" --json"), &trained)
 	if trained.Task != tasks.Stored(each) || trained.WeightsSHA256 == "" {
 		t.Fatalf("%+v", trained)

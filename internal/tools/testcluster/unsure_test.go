@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/studio"
+	"pupil/coordinator/studio/album"
 	"pupil/internal/job"
 	"pupil/internal/net/blockwise"
 	"pupil/internal/tools/testcluster"
@@ -40,7 +41,7 @@ func (u updater) correct(folder, class string) {
 	}
 	names, err := p.Pictures("unlabelled")
 	if err == nil {
-		_, err = p.Move([]studio.Picture{{Class: "unlabelled", Name: names[0]}}, class)
+		_, err = p.Move([]album.Path{{Class: "unlabelled", Name: names[0]}}, class)
 	}
 	if err != nil {
 		u.Fatal(err)

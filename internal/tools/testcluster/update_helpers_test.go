@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/plan"
-	"pupil/coordinator/run/local"
+	"pupil/internal/evaluate"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 )
@@ -23,7 +23,7 @@ type updater struct {
 }
 
 type updated struct {
-	local.Summary
+	evaluate.Summary
 	Init plan.Result
 }
 

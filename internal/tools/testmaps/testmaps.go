@@ -15,6 +15,7 @@ import (
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
+	"pupil/internal/net/train"
 	"pupil/internal/task"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
@@ -123,7 +124,7 @@ func (s *Student) draw(t testing.TB) {
 // fitNorms gives the norms an image's statistics, so that its values do not fade. Added variance keeps them from amplifying rounding errors.
 func fitNorms(t testing.TB, n *nn.Network, s *graph.State, image []float32) {
 	statistics := make([]float32, len(s.Buffers))
-	training, err := n.NewTraining(s, nn.TrainingConfig{
+	training, err := n.NewTraining(s, train.Config{
 		Batch: 1, Outputs: []graph.Output{graph.Logits}, Gradients: make([]float32, len(s.Params)), Statistics: statistics,
 		Loss: func(_, _ [][]float32) (float64, error) { return 0, nil },
 	})

@@ -109,7 +109,7 @@ func JobIn(t *testing.T, folder string, test bool) (*setup.Job, storage.Bucket) 
 	}
 	file := filepath.Join(folder, "job.yaml")
 	testfile.Write(t, file, []byte(text))
-	spec, err := job.LoadWith(file, nil)
+	spec, err := job.Load(file, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -76,7 +76,7 @@ func (t *Tower) NewEncoder(longest, pad, threads int) (*Encoder, error) {
 	if err != nil {
 		return nil, err
 	}
-	inference, err := infer.New(frozen, infer.Config{Batch: 1, Values: g.ValuesOf(graph.Projection), Slots: make(chan struct{}, max(0, threads-1))})
+	inference, err := infer.New(frozen, infer.Config{Batch: 1, Values: g.ValuesOf(graph.Projection), Places: make(chan struct{}, max(0, threads-1))})
 	return &Encoder{t, pad, g, inference}, err
 }
 

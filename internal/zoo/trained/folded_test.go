@@ -14,6 +14,7 @@ import (
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
+	"pupil/internal/net/train"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testonnx"
 	"pupil/internal/zoo/trained"
@@ -112,7 +113,7 @@ func TestFoldedSaysWhatIsLacking(t *testing.T) {
 
 // lane trains a model on fixed images, with a loss that is linear in its last output.
 type lane struct {
-	*nn.Training
+	*train.Training
 	images, gradients, output []float32
 	loss                      float64
 	order                     []int
@@ -124,7 +125,7 @@ func newLane(t *testing.T, m *trained.Model, threads, freeze int) *lane {
 	for range batch * m.Config.Size * m.Config.Size * 3 {
 		l.images = append(l.images, float32((r.Uniform(0, 1)-m.Config.Normalize.Mean[0])/m.Config.Normalize.Std[0]))
 	}
-	c := nn.TrainingConfig{Batch: batch, Freeze: freeze, Outputs: []graph.Output{graph.Pooled}, Gradients: l.gradients, Places: make(chan struct{}, threads-1)}
+	c := train.Config{Batch: batch, Freeze: freeze, Outputs: []graph.Output{graph.Pooled}, Gradients: l.gradients, Places: make(chan struct{}, threads-1)}
 	if m.Config.Outputs > 0 {
 		c.Outputs[0] = graph.Logits
 	}

@@ -12,6 +12,7 @@ import (
 
 	"pupil/internal/base/plural"
 	"pupil/internal/kernel/vector"
+	"pupil/internal/learn/verification"
 	"pupil/internal/model"
 )
 
@@ -35,13 +36,13 @@ const (
 
 // Measures are what the features of one network reach on test images.
 type Measures struct {
-	KNN          []KNN        `json:"knn"`
-	Probe        Classified   `json:"probe"`         // by a linear probe of the training images
-	Own          *Classified  `json:"own,omitempty"` // by the network's own classifier, where it has the same classes
-	Retrieval    float64      `json:"retrieval_map"` // mean average precision, see Retrieval
-	Verification Verification `json:"verification"`
-	Clusters     Clusters     `json:"clusters"`
-	Robustness   []Corrupted  `json:"robustness,omitempty"`
+	KNN          []KNN               `json:"knn"`
+	Probe        Classified          `json:"probe"`         // by a linear probe of the training images
+	Own          *Classified         `json:"own,omitempty"` // by the network's own classifier, where it has the same classes
+	Retrieval    float64             `json:"retrieval_map"` // mean average precision, see Retrieval
+	Verification verification.Result `json:"verification"`
+	Clusters     Clusters            `json:"clusters"`
+	Robustness   []Corrupted         `json:"robustness,omitempty"`
 
 	probe *model.LinearProbe
 }
@@ -98,7 +99,7 @@ func Of(train, test model.Features, c Config) (*Measures, error) {
 	}
 	unit := model.Unit(test.Values, test.Width)
 	m.Retrieval = Retrieval(unit, test.Width, test.Labels, c.Threads)
-	m.Verification = Verify(unit, test.Width, test.Labels, c.FalseAccept)
+	m.Verification = verification.Of(unit, test.Width, test.Labels, c.FalseAccept)
 	m.Clusters = Cluster(unit, test.Width, test.Labels, len(c.Classes))
 	return m, nil
 }

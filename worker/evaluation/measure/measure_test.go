@@ -10,6 +10,7 @@ import (
 
 	"pupil/internal/base/random"
 	"pupil/internal/data/images"
+	"pupil/internal/learn/verification"
 	"pupil/internal/model"
 	"pupil/worker/evaluation/measure"
 )
@@ -105,7 +106,7 @@ func TestVerifyFollowsItsDefinition(t *testing.T) {
 		return n
 	}
 	for _, rate := range []float64{0.001, 0.01, 0.1} {
-		v := measure.Verify(unit, f.Width, f.Labels, rate)
+		v := verification.Of(unit, f.Width, f.Labels, rate)
 		allowed := int(rate * float64(len(different)))
 		if v.Same != len(same) || v.Different != len(different) || above(different, v.Threshold) > allowed {
 			t.Fatalf("rate %v: %+v", rate, v)
@@ -125,11 +126,11 @@ func TestVerifyFollowsItsDefinition(t *testing.T) {
 			t.Errorf("equal error %v", v.EqualError)
 		}
 	}
-	perfect := measure.Verify([]float32{1, 0, 1, 0, 0, 1, 0, 1}, 2, []int{0, 0, 1, 1}, 0.001)
+	perfect := verification.Of([]float32{1, 0, 1, 0, 0, 1, 0, 1}, 2, []int{0, 0, 1, 1}, 0.001)
 	if perfect.Accepted != 1 || perfect.EqualError != 0 {
 		t.Errorf("perfect features: %+v", perfect)
 	}
-	if none := measure.Verify([]float32{1, 0, 1, 0}, 2, []int{0, 0}, 0.001); none.Accepted != 0 || none.Same != 1 {
+	if none := verification.Of([]float32{1, 0, 1, 0}, 2, []int{0, 0}, 0.001); none.Accepted != 0 || none.Same != 1 {
 		t.Errorf("one class: %+v", none)
 	}
 }

@@ -6,7 +6,6 @@ import (
 
 	"pupil/internal/base/subset"
 	"pupil/internal/kernel/vector"
-	"pupil/internal/learn/verification"
 )
 
 // Retrieval is the mean average precision of finding images of the same label: each image of unit features [n, width] asks
@@ -46,20 +45,4 @@ func averagePrecision(cosines []float32, labels []int, query int) float64 {
 		return -1
 	}
 	return sum / float64(found)
-}
-
-// Verification is how well a threshold of the cosine distinguishes pairs of one label from pairs of two.
-type Verification struct {
-	Same        int          `json:"same"`         // pairs of one label
-	Different   int          `json:"different"`    // pairs of two labels
-	FalseAccept float64      `json:"false_accept"` // rate at which Accepted is measured
-	Accepted    float64      `json:"accepted"`     // share of the pairs of one label that pass (TAR)
-	Threshold   float64      `json:"threshold"`    // cosine
-	EqualError  float64      `json:"equal_error"`  // rate at which as many pairs of one label fail as of two pass
-	Curve       [][2]float64 `json:"curve"`        // false and true accept rate, from strict to lax
-}
-
-// Verify compares all pairs of images with unit features [n, width].
-func Verify(unit []float32, width int, labels []int, falseAccept float64) Verification {
-	return Verification(verification.Of(unit, width, labels, falseAccept))
 }

@@ -9,7 +9,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/evaluate/verdict"
 	"pupil/internal/job/wire"
-	"pupil/internal/model"
+	"pupil/internal/task/classes"
 )
 
 // Answers are what the first network's classifier says of the test images. The page opens with them.
@@ -23,7 +23,7 @@ type Answers struct {
 // Answer is the first guess for an image.
 type Answer struct {
 	Name, Class string
-	Guess       model.Guess
+	Guess       classes.Guess
 	Thumbnail   []byte // JPEG, of the Mistakes; nil: there is none
 }
 

@@ -14,6 +14,7 @@ import (
 	"pupil/internal/kernel/vector"
 	"pupil/internal/model"
 	"pupil/internal/model/inference"
+	"pupil/internal/net/quantize"
 	"pupil/internal/net/yolo"
 	"pupil/internal/task"
 	"pupil/internal/task/detector"
@@ -77,7 +78,7 @@ func (e *Exporter) measureNetwork(ctx context.Context, m *model.Model, c *export
 	}
 	work := len(s.pixels)
 	if c.Precision != export.Float32 {
-		work += len(s.pixels) + export.QuantizePasses*min(len(s.calibration), export.QuantizeImages)
+		work += len(s.pixels) + quantize.Passes*min(len(s.calibration), quantize.Images)
 	}
 	meter := e.console.Meter("measuring the exports", "images")
 	defer meter.Close()

@@ -13,6 +13,7 @@ import (
 	"pupil/internal/data/images"
 	"pupil/internal/job/learned"
 	"pupil/internal/model"
+	"pupil/internal/net/quantize"
 	"pupil/internal/task/tasks"
 	"pupil/worker/export"
 )
@@ -98,7 +99,7 @@ func (e *Exporter) sampleOfRun(ctx context.Context, m *model.Model, calibrates b
 	if !calibrates {
 		return s, context.Cause(ctx)
 	}
-	seen, err := e.read(ctx, m, images.FromDataset(t.Train, export.QuantizeImages), export.QuantizeImages)
+	seen, err := e.read(ctx, m, images.FromDataset(t.Train, quantize.Images), quantize.Images)
 	if len(s.pixels) == 0 {
 		s = sample{pixels: seen.pixels, results: seen.results}
 		s.unlabel() // the labels of training images would flatter the file

@@ -9,6 +9,7 @@ import (
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
 	"pupil/internal/net/nn"
+	"pupil/internal/net/train"
 	"pupil/loss"
 	"pupil/worker/optim"
 )
@@ -79,7 +80,7 @@ func training(pretrained bool) workload {
 		if err != nil {
 			return err
 		}
-		c := nn.TrainingConfig{
+		c := train.Config{
 			Batch: s.batch, Outputs: []graph.Output{graph.Projection, graph.Logits}, Places: s.places(),
 			Gradients: make([]float32, len(state.Params)), Statistics: make([]float32, len(state.Buffers)),
 		}
@@ -124,7 +125,7 @@ func groups(n *nn.Network) (all []optim.Group) {
 }
 
 // criterion is the default loss, on a teacher's stored features and predictions.
-func criterion(batch, features int) (nn.Criterion, error) {
+func criterion(batch, features int) (train.Criterion, error) {
 	terms := []loss.Config{loss.DefaultConfig(loss.PriorMutualInformation), loss.DefaultConfig(loss.KL), loss.DefaultConfig(loss.CrossEntropy)}
 	terms[1].Head, terms[2].Head = 1, 1
 	heads := []loss.Head{{Teacher: features, Student: features}, {Teacher: classes, Student: classes}}

@@ -10,11 +10,12 @@ import (
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
 	"pupil/internal/job"
 )
 
 // findGroups gives the images their groups.
-func (p *Packer) findGroups(ctx context.Context, parts dataset.Parts, o dataset.SourceOptions, c *job.Pack) error {
+func (p *Packer) findGroups(ctx context.Context, parts dataset.Parts, o source.Options, c *job.Pack) error {
 	if p.groups == "" && c.FindGroups {
 		p.groups = parts.DetectGroups(ctx, o, func(text string) { p.note("%s", text) })
 	}
@@ -41,7 +42,7 @@ func (p *Packer) keepApart(train, test *dataset.Source, unlabelled []dataset.Ima
 	if p.report.Split != "" {
 		learned := partition.GroupsOf(train.Images, unlabelled)
 		if n := len(subset.Where(len(test.Images), func(i int) bool { return learned.Has(test.Images[i]) })); n > 0 {
-			p.note("%s", partition.SharedGroups(n, len(test.Images), p.report.Split, source.SplitTrain))
+			p.note("%s", partition.SharedGroups(n, len(test.Images), p.report.Split, splitname.Train))
 		}
 		return unlabelled
 	}

@@ -145,7 +145,7 @@ func (p *Packer) addValidation(ctx context.Context, url string) error {
 	return nil
 }
 
-func (p *Packer) read(ctx context.Context, place string, o dataset.SourceOptions) (dataset.Parts, error) {
+func (p *Packer) read(ctx context.Context, place string, o source.Options) (dataset.Parts, error) {
 	parts, err := tasks.Read(ctx, place, o)
 	if err == nil && o.Columns.Label == "" && partition.LabelledByGroups(parts, p.groups) {
 		p.sources, o.Labels = append(p.sources, parts...), source.Folders
@@ -165,7 +165,7 @@ func (p *Packer) list(ctx context.Context, c *job.Pack) (train, test *dataset.So
 	if c.Classes != "" {
 		named = strings.Split(c.Classes, "/")
 	}
-	o := dataset.SourceOptions{
+	o := source.Options{
 		Task: c.Task, Labels: c.Labels, Columns: labelfile.Columns{Image: c.ImageColumn, Label: c.LabelColumn, Encoding: c.Encoding}, Assume: c.Assume,
 		Named: named != nil,
 	}
@@ -191,7 +191,7 @@ func (p *Packer) list(ctx context.Context, c *job.Pack) (train, test *dataset.So
 		return nil, nil, err
 	}
 	if c.Unlabelled != "" {
-		more, err := p.read(ctx, c.Unlabelled, dataset.SourceOptions{Labels: source.None})
+		more, err := p.read(ctx, c.Unlabelled, source.Options{Labels: source.None})
 		if err == nil && p.groups != "" {
 			err = more.FindGroups(ctx, p.groups, o)
 		}
@@ -256,7 +256,7 @@ func (p *Packer) note(format string, args ...any) {
 	p.report.Notes = append(p.report.Notes, fmt.Sprintf(format, args...))
 }
 
-func (p *Packer) leaveOut(refused []dataset.Refusal) {
+func (p *Packer) leaveOut(refused []source.Refusal) {
 	for _, r := range refused {
 		p.report.LeftOut = append(p.report.LeftOut, wire.LeftOut(r))
 	}

@@ -16,6 +16,7 @@ import (
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/imagefile"
 	"pupil/internal/data/source"
+	"pupil/internal/data/splitname"
 	"pupil/internal/job"
 	"pupil/internal/job/refit"
 	"pupil/internal/job/wire"
@@ -133,7 +134,7 @@ func TestWhatIsHeldOut(t *testing.T) {
 		held   int
 		split  string
 	}{
-		"the user's split": {map[string]int{"train/cat": 5, "train/dog": 5, "test/cat": 3, "test/dog": 4}, 7, source.SplitTest},
+		"the user's split": {map[string]int{"train/cat": 5, "train/dog": 5, "test/cat": 3, "test/dog": 4}, 7, splitname.Test},
 		"few labels":       {map[string]int{"cat": 5, "dog": 5, "unlabelled": 9}, 0, ""},
 	} {
 		images := t.TempDir()
