@@ -134,7 +134,7 @@ func (c *contest) compare(ctx context.Context, r *Report) (err error) {
 	if err != nil {
 		return err
 	}
-	debug.FreeOSMemory() // of the teacher's file, before its weights are packed once more
+	debug.FreeOSMemory() // The teacher's file is freed before its weights are packed once more.
 	cost, err := dryrun.CostOf(delivered)
 	if err != nil {
 		return err

@@ -109,7 +109,7 @@ func (c *contest) writeCascade(ctx context.Context, to storage.Bucket, h *model.
 		return err
 	}
 	r.Version, r.Student, r.Source = cascade.Version, c.final.Digest, c.job.Spec.Teacher.SHA256
-	if c.deliveredConfig().Int8 { // whose stored weights are no longer those by which an update knows its teacher
+	if c.deliveredConfig().Int8 { // An update knows its teacher by the weights from before they were rounded.
 		if r.Original, err = model.Identify(r.Source, c.teacher); err != nil {
 			return err
 		}

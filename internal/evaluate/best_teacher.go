@@ -181,7 +181,7 @@ func (c *contest) calibrateHead(ctx context.Context, h *model.Head, held model.F
 	t, targeted := c.job.Task.(task.Targeted)
 	if !targeted {
 		record, err := c.head.FitFeatures(held, c.classes)
-		h.Confidence = c.head.Confidence // which has the priors, even if the images are too few
+		h.Confidence = c.head.Confidence // The head's own record has the priors, even if the images are too few.
 		h.Temper(record)
 		return err
 	}

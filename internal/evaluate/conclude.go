@@ -63,7 +63,7 @@ func (e *evaluation) conclude(ctx context.Context, m *model.Model, present *mode
 		w.Untrained, w.Teacher, w.TeacherOwn = e.untrained, e.teacher, e.teacherOwn
 		f.Fitted = r.Probe.Student
 		f.Confused = confused(test.Labels, guesses, e.classes)
-		if c.Own() && r.Accuracy != nil { // which was measured without the bias
+		if c.Own() && r.Accuracy != nil { // The report's accuracy was measured without the bias.
 			r.Accuracy = w.Accuracy
 		}
 		if w.MeanLeads() {
@@ -77,7 +77,7 @@ func (e *evaluation) conclude(ctx context.Context, m *model.Model, present *mode
 	if err := e.addEstimates(ctx, m, c, &f); err != nil {
 		return err
 	}
-	if e.Run != nil && c.Own() { // with too few images, calibrateClasses has stored nothing
+	if e.Run != nil && c.Own() { // With too few images, calibrateClasses has stored nothing.
 		if err := offerConfidence(ctx, c.Confidence, m); err != nil {
 			return err
 		}
@@ -111,7 +111,7 @@ func (e *evaluation) classifier(ctx context.Context, m *model.Model, present *mo
 // onTraining returns a classifier's accuracy on a sample of the training images, or nil if that is not known.
 func (e *evaluation) onTraining(c *model.Classifier, training model.Features) (*float64, error) {
 	switch n := len(training.Labels); {
-	case n == 0, e.job.Spec.FitsHead() && n < e.job.Data.Count()/2: // so few say nothing of how well it knows what it was taught
+	case n == 0, e.job.Spec.FitsHead() && n < e.job.Data.Count()/2: // So few images say nothing of how well the student knows what it was taught.
 		return nil, nil
 	case c.Own():
 		return e.accuracy(c, training)

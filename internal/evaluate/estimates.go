@@ -133,7 +133,7 @@ func (e *evaluation) crossValidate(ctx context.Context) (*wire.CrossValidation, 
 	}
 	if known, err := e.knowsTraining(ctx, j.Spec.Student.Init); err != nil {
 		return nil, err
-	} else if known || j.Spec.Student.Continues { // that student has learned them
+	} else if known || j.Spec.Student.Continues { // The first student has already learned these images.
 		return &wire.CrossValidation{Labels: trial.Tried, Teacher: trial.Accuracy}, nil
 	}
 	student, err := e.openUntrained(ctx)

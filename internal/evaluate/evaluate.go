@@ -169,12 +169,12 @@ func (e *evaluation) scoreClasses(ctx context.Context, final, m *model.Model, r 
 		const each = 5
 		sample.Training = max(sample.Training, each*len(e.classes))
 	}
-	if e.measurable() || headless { // else there is nothing to learn from the images
+	if e.measurable() || headless {
 		e.network = "the student"
 		if trained, err = e.measure(ctx, m, sample); err != nil {
 			return fmt.Errorf("evaluate the student: %w", err)
 		}
-		if e.Brief { // which leaves out only the baselines' probes
+		if e.Brief { // A brief evaluation leaves out only the baselines' probes.
 			if trained.probe, err = e.probe(trained); err != nil {
 				return fmt.Errorf("evaluate the student: %w", err)
 			}
@@ -204,7 +204,7 @@ func (e *evaluation) openTeacher() (m *model.Model, err error) {
 func (e *evaluation) extraction(ctx context.Context) teach.ExtractConfig {
 	c := teach.ExtractConfig{Threads: e.Threads, Cache: e.Cache}
 	if e.Stored && e.job.Spec.Teacher.Store != "" {
-		c.Store, _ = teach.FeatureBucket(ctx, e.job) // without it, they are computed
+		c.Store, _ = teach.FeatureBucket(ctx, e.job) // Without the store, the features are computed.
 	}
 	return c
 }
@@ -216,7 +216,7 @@ func (e *evaluation) openUntrained(ctx context.Context) (*model.Model, error) {
 		return nil, err
 	}
 	network, c := e.job.Student, e.job.StudentConfig
-	if c.Embedding { // which starts at zero
+	if c.Embedding { // The embedding starts at zero, so the untrained student is measured without it.
 		c.Embedding = false
 		if network, err = nn.New(c.Config); err != nil {
 			return nil, err
@@ -259,7 +259,7 @@ func (e *evaluation) baselines(ctx context.Context, r *Report) error {
 	}
 	untrained, err := e.measure(ctx, student, e.plan.Untrained)
 	if err == nil {
-		e.untrained, err = e.withHead(untrained, !e.Brief) // which is enough to see that training did harm
+		e.untrained, err = e.withHead(untrained, !e.Brief)
 	}
 	if err != nil {
 		return fmt.Errorf("evaluate the untrained student: %w", err)
@@ -356,7 +356,7 @@ func (e *evaluation) features(ctx context.Context, m *model.Model, d *dataset.Da
 	if d == e.test && e.sites != nil {
 		set = images.FromNumbers(d, subset.Spread(subset.Where(d.Count(), e.atHome), cmp.Or(limit, d.Count()))).As(e.classes)
 	}
-	if e.job.Spec.FitsHead() && d != e.spare { // whose images may nearly all be without a label
+	if e.job.Spec.FitsHead() && d != e.spare { // Nearly all of such a job's images may be without a label.
 		set = set.Labelled()
 	}
 	kind := "training"

@@ -80,7 +80,7 @@ func (e *evaluation) compareImages(ctx context.Context, m *model.Model) (err err
 func (e *evaluation) learnedAmong(ctx context.Context, m *model.Model, datasets ...*dataset.Dataset) (map[string]bool, error) {
 	h, err := learned.HistoryOf(ctx, m)
 	if err == nil {
-		h, err = h.With(ctx, e.job.Data) // which a student of an earlier release may not find
+		h, err = h.With(ctx, e.job.Data) // The history of an older student may lack the job's own images.
 	}
 	if err != nil {
 		return nil, err

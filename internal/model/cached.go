@@ -76,7 +76,7 @@ func (m *Model) MapLayout() feature.Layout {
 // Identity is all that the model's results depend on besides the image and the kernels.
 func (m *Model) Identity() any {
 	native := m.convention
-	if native == yolo.Generic { // whose stored boxes keep their name
+	if native == yolo.Generic { // Boxes of the generic convention are stored under the empty one.
 		native = yolo.Convention{}
 	}
 	return struct {

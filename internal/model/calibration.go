@@ -19,6 +19,7 @@ type storedCalibration struct {
 	Values  task.Calibration `json:"values"`
 }
 
+// SaveCalibration stores a calibration in the model's folder.
 func (m *Model) SaveCalibration(ctx context.Context, c task.Calibration) error {
 	return m.WriteStored(ctx, CalibrationFile, storedCalibration{calibrationVersion, m.base, c})
 }

@@ -24,7 +24,7 @@ type Cascade struct {
 
 	original string // see cascade.Record
 	gaps     cascade.Gaps
-	student  *confidence.Record // whose bias counts for the gap; may be nil
+	student  *confidence.Record // Its bias counts for the gap. It may be nil.
 }
 
 // Cascade is nil unless the classifier is the own one of a cascade's student.

@@ -13,6 +13,7 @@ import (
 
 // This file holds how a stream runs a network that finds objects by words, such as OWL-ViT.
 
+// Detects reports whether the model finds objects by their names.
 func (m *Model) Detects() bool { return m.Config.Transformer.Query > 0 }
 
 func (m *Model) detector() detector.Network {

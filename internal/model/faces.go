@@ -35,7 +35,7 @@ func (r *Runner) faces(ctx context.Context, to *Result, data []byte, by augment.
 		to.Faces = append(to.Faces, f.Scaled(reduction))
 	}
 	if s.Largest && len(found) == 0 {
-		to.Broken = face.ErrNone // which ends no stream
+		to.Broken = face.ErrNone // This error ends no stream.
 	} else if s.Largest {
 		found = found[:1]
 	}

@@ -43,7 +43,7 @@ type Head struct {
 
 	Task        task.Targeted // nil: classes. Else Classes name the logits, which have no softmax
 	Calibration task.Calibration
-	Confidence  *confidence.Record // whose temperature is in the weights
+	Confidence  *confidence.Record // Its temperature is already in the weights.
 }
 
 // ErrHead says that a head cannot be used. Test for it with errors.Is.
@@ -133,10 +133,10 @@ func (h *Head) Logits(pooled []float32) []float64 {
 
 const (
 	headKind     = "pupil head"
-	targetedKind = "pupil targeted head" // which builds that know only classes refuse
+	targetedKind = "pupil targeted head" // Builds that know only classes refuse this kind.
 	facesKey     = "head.faces"
 	fittedTensor = "fitted"
-	MaxHeadBytes = 1 << 30
+	MaxHeadBytes = 1 << 30 // A larger file of a head is refused.
 )
 
 // Save writes the head as a safetensors file.

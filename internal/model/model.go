@@ -151,7 +151,7 @@ func NewModel(n *nn.Network, s *graph.State, c nn.ModelConfig) (*Model, error) {
 		return nil, fmt.Errorf("%w: %s: %w", ErrModel, nn.ConfigFile, err)
 	}
 	m := &Model{Network: n, State: s, Config: c, task: t, view: view, settled: new(atomic.Bool), shapes: new(shapes)}
-	if m.decodesBoxes() { // until its file says otherwise
+	if m.decodesBoxes() { // The convention is the generic one until the model's file says otherwise.
 		m.convention = yolo.Generic
 	}
 	m.frozen = sync.OnceValues(func() (*nn.Frozen, error) {

@@ -33,6 +33,7 @@ func (m *Model) OwnDetector(ctx context.Context) (d *novelty.Detector, err error
 	return d, err
 }
 
+// SaveDetector stores a detector of novel images in the model's folder.
 func (m *Model) SaveDetector(ctx context.Context, d *novelty.Detector) error {
 	f := &safetensors.File{Metadata: map[string]string{"kind": "pupil novelty", "student": m.Digest}}
 	d.Put(f)

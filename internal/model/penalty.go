@@ -30,6 +30,7 @@ var penalties = []float64{1e-5, 1e-4, 1e-3, 1e-2, 1e-1, 1, 10, 100} // C
 // usualPenalty is the index of the one with which the search begins.
 const usualPenalty = 3
 
+// ErrSingles says that no class has enough images to hold one out.
 var ErrSingles = errors.New("cross-validation: no class has two images")
 
 // ChoosePenalty chooses a probe's C by cross-validation: the one with the lowest cross-entropy, which is a finer measure than the

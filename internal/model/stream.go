@@ -109,7 +109,7 @@ func (m *Model) Stream(ctx context.Context, set *images.Set, c StreamConfig, tak
 	}
 	c.Batch = p.batch
 	c.Threads = max(1, c.Threads)
-	if set.Count > 0 && m.Config.Transformer.Depth > 0 { // whose layers are large enough to share
+	if set.Count > 0 && m.Config.Transformer.Depth > 0 { // A transformer's layers are large enough for threads to share.
 		c.Threads, c.sharing = parallel.Teams(c.Threads, set.Count)
 	}
 	if set.Count > 0 { // each thread has some of a few images
@@ -154,9 +154,9 @@ func (m *Model) Stream(ctx context.Context, set *images.Set, c StreamConfig, tak
 // images among many old ones would keep only one thread busy.
 func (c StreamConfig) lead() int {
 	const results = 128
-	if c.Maps || c.Cells || c.Dense || c.Encoded || c.Explain != nil { // whose results are large
+	if c.Maps || c.Cells || c.Dense || c.Encoded || c.Explain != nil { // These results are large.
 		return 1
-	} else if c.fallback != nil { // whose unsure images keep their bytes, and whose batches differ in their times
+	} else if c.fallback != nil { // A cascade keeps the bytes of unsure images, and its batches differ in their times.
 		return 2
 	}
 	return max(1, results/c.Batch)

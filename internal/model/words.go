@@ -189,6 +189,7 @@ func (m *Model) Embed(ctx context.Context, texts []string, threads int) (vectors
 	return slices.Collect(slices.Chunk(all, tower.Projection)), m.Network.Graph().Value(graph.Projection) >= 0, err
 }
 
+// ReadsText reports whether the model has a text tower.
 func (m *Model) ReadsText() bool {
 	if m.source == nil {
 		return false
@@ -197,6 +198,7 @@ func (m *Model) ReadsText() bool {
 	return err == nil
 }
 
+// OpenText reads the model's text tower and its tokenizer.
 func (m *Model) OpenText(ctx context.Context) (*texttower.Tower, *tokenizer.Tokenizer, error) {
 	const maxFile = 64 << 20
 	if m.source == nil {

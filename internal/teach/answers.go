@@ -163,7 +163,8 @@ func LoadAnswers(ctx context.Context, j *setup.Job) (*Answers, error) {
 	if !maps.Equal(f.Metadata, want) || !slices.EqualFunc(parts, lengths, func(v []float32, n int) bool { return len(v) == n }) {
 		return nil, nil
 	}
-	head := &model.Head{Classes: classes, Width: width, Weights: slices.Clone(parts[1]), Bias: slices.Clone(parts[2]), Student: j.TeacherDigest} // which outlives the file
+	// The head outlives the file, so its values are copied.
+	head := &model.Head{Classes: classes, Width: width, Weights: slices.Clone(parts[1]), Bias: slices.Clone(parts[2]), Student: j.TeacherDigest}
 	return &Answers{Head: head, Probabilities: parts[0]}, nil
 }
 

@@ -77,7 +77,7 @@ func next(f Figures, v *wire.Verdict) []string {
 		offer(wire.ActionKnown, s.Student.Init == "", pretrained)
 		add(s.Student.Width < 1, "Use a larger student: --set student.width=%g", min(1, 2*s.Student.Width))
 	case wire.StateSettled:
-		caughtUp := f.Taught && v.Compared["teacher"] == alike // which is all that distilling a classifier aims for
+		caughtUp := f.Taught && v.Compared["teacher"] == alike // Distilling a classifier aims no higher than its teacher.
 		room := *c.Accuracy < learnt && !caughtUp
 		offer(wire.ActionPictures, room && !f.scarce(), "Add images, especially of the classes that it confuses.")
 		add(room && s.Student.Width < 1, "Use a larger student: --set student.width=%g", min(1, 2*s.Student.Width))

@@ -70,7 +70,7 @@ func recall(r wire.Recall) float64 { return float64(r.Right) / float64(max(1, r.
 // beatsGuessing compares a classifier with one that ignores the image. Where classes are uneven it goes by their mean, since always naming the largest
 // class has a high accuracy. decisive is false if the held-out images are too few to tell.
 func beatsGuessing(c wire.Classifier, effect float64) (word string, decisive bool) {
-	word = compare(*c.Accuracy, c.Images, *c.Guessing, math.MaxInt) // which is known exactly
+	word = compare(*c.Accuracy, c.Images, *c.Guessing, math.MaxInt) // The accuracy of guessing is known exactly.
 	b := c.ByClass
 	switch {
 	case word == better:
@@ -82,7 +82,7 @@ func beatsGuessing(c wire.Classifier, effect float64) (word string, decisive boo
 	case *b.Mean-b.Margin > 1/float64(b.Classes):
 		return better, true
 	}
-	return alike, *b.Mean-b.Margin/math.Sqrt(max(1, effect)) <= 1/float64(b.Classes) // else only the groups are too few
+	return alike, *b.Mean-b.Margin/math.Sqrt(max(1, effect)) <= 1/float64(b.Classes) // The tie is not decisive if it is only due to too few groups.
 }
 
 // rareClasses reports the mean over classes, and the rare ones by name.

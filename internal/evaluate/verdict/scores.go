@@ -28,7 +28,7 @@ func (f Scores) judge(v *wire.Verdict) (d draft) {
 	case s != nil:
 		d.findings = sentences("the student's ", s)
 		d.findings = slices.Concat(d.findings, f.compare(v), leaks(f.Leaked, s.Images, "score"))
-		if v.State != wire.StateFailed { // else all findings matter
+		if v.State != wire.StateFailed { // After a failure, all findings matter.
 			d.caveats = leaks(f.Leaked, s.Images, "score")
 		}
 	case f.Teacher != nil && f.CrossValidated:

@@ -57,7 +57,7 @@ func Of(f Figures) *wire.Verdict { return build(f.Missing, f.Known, f.Mistakes, 
 func (f Figures) judge(v *wire.Verdict) (d draft) {
 	plain := f.Classifier
 	if f.Classifier = *plain.Leading(); plain.MeanLeads() {
-		f.Fitted = nil // which is an accuracy
+		f.Fitted = nil // Fitted is an accuracy, and cannot be compared with a mean over classes.
 	}
 	c := f.Classifier
 	rare, warned := rareClasses(plain, f.Effect), []string(nil)
@@ -144,7 +144,7 @@ func peers(c wire.Classifier, compared map[string]string) []string {
 	}{
 		{"guessing", "guessing", c.Guessing}, {"untrained", "the same network before training", c.Untrained}, {"teacher", "its teacher", c.Teacher},
 	} {
-		if p.value != nil && (p.name != "guessing" || c.ByClass == nil || c.MeanLeads()) { // else rareClasses compares with guessing
+		if p.value != nil && (p.name != "guessing" || c.ByClass == nil || c.MeanLeads()) { // In the other case, rareClasses compares with guessing.
 			parts = append(parts, fmt.Sprintf("%s %s (%s)", words[compared[p.name]], p.text, percent(*p.value)))
 		}
 	}

@@ -155,7 +155,7 @@ func divide(n int, work func(next func() (i int, ok bool))) {
 	}
 	running.Wait()
 	if p, ok := broken.Load().(panicked); ok {
-		p.again() // to the one who waits, see mapped
+		p.again() // The panic goes on in the goroutine that waits; see mapped.
 	}
 }
 

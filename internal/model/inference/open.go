@@ -101,7 +101,7 @@ func (c Console) LoadGallery(ctx context.Context, b storage.Bucket, key string, 
 		t.Cosine = own
 	}
 	if standIn == nil && g.Student != m.Digest {
-		_, err = gallery.Load(ctx, b, key, m.Digest) // for its error, which names both models
+		_, err = gallery.Load(ctx, b, key, m.Digest) // Load is called for its error, which names both models.
 		return nil, GalleryError(err)
 	}
 	return g, nil

@@ -62,7 +62,7 @@ func (j Job) Spared() (int64, error) {
 		lane.Outputs = append(lane.Outputs, h.Student)
 	}
 	whole, err := train.Bytes(j.Trained.Graph(), lane)
-	if err != nil || s.Student.Integer > 0 { // whose last steps need more
+	if err != nil || s.Student.Integer > 0 { // The last steps of a student for integers need more.
 		return 0, err
 	}
 	lane.Freeze, lane.FreezeNorms = s.Student.Freeze, s.Student.FreezeNorms

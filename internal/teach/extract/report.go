@@ -73,7 +73,7 @@ func (Reporter) Report(ctx context.Context, j *setup.Job, c teach.ExtractConfig,
 	err := l.fit(ctx, j, c, trial, func(write func(io.Writer) error) error { return put(ctx, j.Run(), sheetFile, write) })
 	r := report{Look: l.Look, Targets: l.Targets}
 	switch {
-	case errors.Is(err, model.ErrWords): // which is the user's to mend, or a reason to choose another teacher
+	case errors.Is(err, model.ErrWords): // The user must mend the words, or choose another teacher.
 		r = report{Refusal: err.Error()}
 	case err != nil:
 		return err

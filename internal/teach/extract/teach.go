@@ -60,7 +60,7 @@ func runTeacher(ctx context.Context, open func(context.Context) (*setup.Job, err
 	if err != nil {
 		return nil, err
 	}
-	if j.TeacherFile != nil { // which has nothing to compute
+	if j.TeacherFile != nil { // A file of features leaves nothing to compute.
 		c.Until = time.Time{}
 	}
 	l, held := &Result{}, &images.Set{}
@@ -68,7 +68,7 @@ func runTeacher(ctx context.Context, open func(context.Context) (*setup.Job, err
 		return nil, usage.Errorf("a detector has no features of a whole image; leave out --features")
 	}
 	if t.HeldOut && j.Spec.Dataset.Test != "" {
-		const most = 1000 // as many as the teacher sees at the end of a run
+		const most = 1000 // The teacher sees as many at the end of a run.
 		test, err := j.OpenTest(ctx)
 		if err != nil {
 			return nil, err
@@ -146,7 +146,7 @@ func (l *Result) Width() int { return l.held.Width }
 
 // Features streams those of all images, each with its image's checksum.
 func (l *Result) Features(take func(sum string, features []float32) error) (err error) {
-	if l.train != nil { // else workers have extracted them
+	if l.train != nil { // Without it, workers have extracted the features.
 		err = l.train.Features(take)
 	}
 	for i := 0; err == nil && i < len(l.held.Sums); i++ {
