@@ -1,6 +1,7 @@
 package allreduce
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -61,9 +62,7 @@ type Config struct {
 
 // WithDefaults is c with the defaults in place of what is 0.
 func (c Config) WithDefaults() Config {
-	if c.Deadline == 0 {
-		c.Deadline = DefaultDeadline
-	}
+	c.Deadline = cmp.Or(c.Deadline, DefaultDeadline)
 	if c.ChunkBytes == 0 {
 		c.ChunkBytes = DefaultChunkBytes
 		if c.Size > manyRanks {

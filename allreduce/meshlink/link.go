@@ -1,6 +1,7 @@
 package meshlink
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -42,9 +43,7 @@ func New(ctx context.Context, s *Server, c Config) (*Link, error) {
 	if err := c.check(s.plain); err != nil {
 		return nil, fmt.Errorf("mesh link: %w", err)
 	}
-	if c.Timeout == 0 {
-		c.Timeout = DefaultTimeout
-	}
+	c.Timeout = cmp.Or(c.Timeout, DefaultTimeout)
 	a := &admission{password: c.Password, subject: c.subject(c.Rank)}
 	if !s.plain {
 		var err error

@@ -1,6 +1,7 @@
 package meshlink
 
 import (
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"crypto/rand"
@@ -82,12 +83,8 @@ func Listen(c ServerConfig) (*Server, error) {
 	if c.Plain && !hostport.Loopback(c.Listen) {
 		return nil, fmt.Errorf("listen for the ring at %s: without TLS it must be a loopback address, such as 127.0.0.1:0", c.Listen)
 	}
-	if c.MaxPayload == 0 {
-		c.MaxPayload = maxPayload
-	}
-	if c.MaxPending == 0 {
-		c.MaxPending = maxPending
-	}
+	c.MaxPayload = cmp.Or(c.MaxPayload, maxPayload)
+	c.MaxPending = cmp.Or(c.MaxPending, maxPending)
 	host, text, _ := net.SplitHostPort(c.Listen)
 	port, _ := strconv.Atoi(text)
 	_, key, err := ed25519.GenerateKey(rand.Reader)
@@ -111,9 +108,7 @@ func Listen(c ServerConfig) (*Server, error) {
 }
 
 func (s *Server) options(c ServerConfig, host string, port int) *server.Options {
-	if port == 0 {
-		port = server.RANDOM_PORT
-	}
+	port = cmp.Or(port, server.RANDOM_PORT)
 	o := &server.Options{
 		ServerName: "pupil-ring", Host: host, Port: port, NoSigs: true, NoLog: true, NoSystemAccount: true,
 		MaxPayload: c.MaxPayload, MaxPending: c.MaxPending, WriteDeadline: writeDeadline,

@@ -19,6 +19,7 @@
 package natslink
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -97,9 +98,7 @@ func New(ctx context.Context, conn *nats.Conn, c Config) (*Link, error) {
 	if err := c.Validate(); err != nil {
 		return nil, fmt.Errorf("nats link: %w", err)
 	}
-	if c.PendingBytes == 0 {
-		c.PendingBytes = DefaultPendingBytes
-	}
+	c.PendingBytes = cmp.Or(c.PendingBytes, DefaultPendingBytes)
 	l := &Link{
 		conn: conn, messages: make(chan []byte), closed: make(chan struct{}),
 		limits: allreduce.Limits{Message: int(conn.MaxPayload()), Pending: c.PendingBytes},

@@ -3,6 +3,7 @@ package api
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -63,9 +64,7 @@ func NewClient(c Config) (*Client, error) {
 	if c.Token == "" {
 		return nil, errors.New("there is no token")
 	}
-	if c.Patience == 0 {
-		c.Patience = 15 * time.Second
-	}
+	c.Patience = cmp.Or(c.Patience, 15*time.Second)
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	if c.TLS != nil {
 		transport.DialTLSContext = c.TLS.DialTLS

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"reflect"
+	"slices"
 	"strings"
 	"time"
 
@@ -119,68 +121,45 @@ func DecodeCommand(data []byte) (at time.Time, c Command, err error) {
 	return e.At, c, nil
 }
 
-func decodeBody(e envelope) (Command, error) {
-	switch e.Kind {
-	case Submit{}.kind():
-		return body[Submit](e)
-	case Resume{}.kind():
-		return body[Resume](e)
-	case Join{}.kind():
-		return body[Join](e)
-	case Lost{}.kind():
-		return body[Lost](e)
-	case Leave{}.kind():
-		return body[Leave](e)
-	case Draining{}.kind():
-		return body[Draining](e)
-	case Planned{}.kind():
-		return body[Planned](e)
-	case Measured{}.kind():
-		return body[Measured](e)
-	case Began{}.kind():
-		return body[Began](e)
-	case Noticed{}.kind():
-		return body[Noticed](e)
-	case YieldRequested{}.kind():
-		return body[YieldRequested](e)
-	case Suspended{}.kind():
-		return body[Suspended](e)
-	case Committed{}.kind():
-		return body[Committed](e)
-	case Checkpointed{}.kind():
-		return body[Checkpointed](e)
-	case Ended{}.kind():
-		return body[Ended](e)
-	case StopRequested{}.kind():
-		return body[StopRequested](e)
-	case Concluded{}.kind():
-		return body[Concluded](e)
-	case Restarted{}.kind():
-		return body[Restarted](e)
-	case TookOver{}.kind():
-		return body[TookOver](e)
-	case Preparing{}.kind():
-		return body[Preparing](e)
-	case Prepared{}.kind():
-		return body[Prepared](e)
-	case Forgotten{}.kind():
-		return body[Forgotten](e)
-	case Moved{}.kind():
-		return body[Moved](e)
-	case TokenAdded{}.kind():
-		return body[TokenAdded](e)
-	case TokenRemoved{}.kind():
-		return body[TokenRemoved](e)
-	case ShardAssigned{}.kind():
-		return body[ShardAssigned](e)
-	case Looked{}.kind():
-		return body[Looked](e)
-	}
-	return nil, errors.New("unknown kind; it was written by a newer version")
+// commands has one of each kind that can be decoded.
+var commands = []Command{
+	Submit{},
+	Resume{},
+	Join{},
+	Lost{},
+	Leave{},
+	Draining{},
+	Planned{},
+	Measured{},
+	Began{},
+	Noticed{},
+	YieldRequested{},
+	Suspended{},
+	Committed{},
+	Checkpointed{},
+	Ended{},
+	StopRequested{},
+	Concluded{},
+	Restarted{},
+	TookOver{},
+	Preparing{},
+	Prepared{},
+	Forgotten{},
+	Moved{},
+	TokenAdded{},
+	TokenRemoved{},
+	ShardAssigned{},
+	Looked{},
 }
 
-func body[C Command](e envelope) (Command, error) {
-	var c C
-	err := schema.One(e.Body, &c)
-	return c, err
+func decodeBody(e envelope) (Command, error) {
+	i := slices.IndexFunc(commands, func(known Command) bool { return known.kind() == e.Kind })
+	if i < 0 {
+		return nil, errors.New("unknown kind; it was written by a newer version")
+	}
+	p := reflect.New(reflect.TypeOf(commands[i]))
+	if err := schema.One(e.Body, p.Interface()); err != nil {
+		return nil, err
+	}
+	return p.Elem().Interface().(Command), nil
 }

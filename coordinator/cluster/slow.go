@@ -1,6 +1,10 @@
 package cluster
 
-import "slices"
+import (
+	"slices"
+
+	"pupil/internal/base/subset"
+)
 
 // Cause is why a worker is slow.
 type Cause string
@@ -54,10 +58,7 @@ func Slow(loads []Load) (rank int, cause Cause) {
 
 // most are the indexes of the two largest values.
 func most(loads []Load, of func(Load) float64) (first, second int) {
-	order := make([]int, len(loads))
-	for i := range order {
-		order[i] = i
-	}
+	order := subset.All(len(loads))
 	slices.SortStableFunc(order, func(i, j int) int {
 		switch a, b := of(loads[i]), of(loads[j]); {
 		case a > b:

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -78,9 +79,7 @@ func recoverCommand() *cobra.Command {
 			if err != nil {
 				return config.Usage(err)
 			}
-			if folder == "" {
-				folder = "coordinator-" + id
-			}
+			folder = cmp.Or(folder, "coordinator-"+id)
 			if err := raftlog.Recover(logFolder(folder), raftlog.Peer{ID: id, Address: address}, logger); err != nil {
 				return err
 			}

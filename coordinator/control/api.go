@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"pupil/coordinator/cluster"
+	"pupil/internal/base/subset"
 	"pupil/internal/job/wire"
 )
 
@@ -43,10 +44,7 @@ func sizeOf(sub cluster.Submission) (int, error) {
 	if sub.Spec == nil || sub.Spec.Lanes < 1 {
 		return 0, fmt.Errorf("run %s has no job, or one without lanes", sub.Run)
 	}
-	all := cluster.Member{Worker: "any", Lanes: make([]int, sub.Spec.Lanes)}
-	for i := range all.Lanes {
-		all.Lanes[i] = i
-	}
+	all := cluster.Member{Worker: "any", Lanes: subset.All(sub.Spec.Lanes)}
 	p := cluster.Plan{Generation: 1, Restore: sub.Restore, Members: []cluster.Member{all}}
 	r := cluster.Run{Submission: sub, Plan: &p}
 	data, err := wire.Encode(plan(&r, 0, time.Second))

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -102,21 +103,11 @@ func StartBroker(o BrokerOptions) (*Broker, error) {
 }
 
 func (b *Broker) options(o BrokerOptions, g *guard) *server.Options {
-	if o.Name == "" {
-		o.Name = "pupil"
-	}
-	if o.Host == "" {
-		o.Host = "127.0.0.1"
-	}
-	if o.Port == 0 {
-		o.Port = server.RANDOM_PORT
-	}
-	if o.MaxPayload == 0 {
-		o.MaxPayload = 8 << 20
-	}
-	if o.MaxPending == 0 {
-		o.MaxPending = 1 << 30
-	}
+	o.Name = cmp.Or(o.Name, "pupil")
+	o.Host = cmp.Or(o.Host, "127.0.0.1")
+	o.Port = cmp.Or(o.Port, server.RANDOM_PORT)
+	o.MaxPayload = cmp.Or(o.MaxPayload, 8<<20)
+	o.MaxPending = cmp.Or(o.MaxPending, 1<<30)
 	options := &server.Options{
 		ServerName: o.Name, Host: o.Host, Port: o.Port, ClientAdvertise: o.Advertise, NoSigs: true, NoLog: true,
 		MaxPayload: o.MaxPayload, MaxPending: o.MaxPending, WriteDeadline: writeDeadline, TLSConfig: o.tls(),
@@ -132,9 +123,7 @@ func (b *Broker) options(o BrokerOptions, g *guard) *server.Options {
 // route adds what makes the server one of a cluster.
 func (b *Broker) route(to *server.Options, o BrokerOptions) {
 	r := *o.Routes
-	if r.Port == 0 {
-		r.Port = server.RANDOM_PORT
-	}
+	r.Port = cmp.Or(r.Port, server.RANDOM_PORT)
 	b.routes = r.Advertise
 	password := b.users.routes()
 	to.Cluster = server.ClusterOpts{
@@ -151,7 +140,7 @@ func (b *Broker) route(to *server.Options, o BrokerOptions) {
 	}
 	if o.TLS != nil {
 		member := func(c *x509.Certificate) bool { return r.Growing && b.isMember(c) }
-		to.Cluster.TLSConfig, to.Cluster.TLSTimeout = o.TLS.RoutesAmong(member, hosts...), routeTLSTime.Seconds()
+		to.Cluster.TLSConfig, to.Cluster.TLSTimeout = o.TLS.Routes(member, hosts...), routeTLSTime.Seconds()
 	}
 	const hour = 3600 // tries
 	to.ConnectErrorReports, to.ReconnectErrorReports = hour, hour

@@ -11,6 +11,7 @@ import (
 	"pupil/coordinator/plan/threshold"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/splitname"
+	"pupil/internal/job"
 	"pupil/internal/job/wire"
 	"pupil/internal/ops/phases"
 	"pupil/internal/teach/extract"
@@ -39,7 +40,7 @@ type teaching struct {
 	ownHead                              bool // its last layer takes the place of a fitted head
 	unmapped                             bool // it has seen the images without keeping their maps
 
-	known recipe.Kept // features that need not be computed
+	known job.Kept // features that need not be computed
 
 	// For masks and boxes:
 	size, tiles int

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 
-	"pupil/coordinator/plan/recipe"
 	"pupil/internal/base/plural"
 	"pupil/internal/job"
 	"pupil/internal/learn/featurefile"
@@ -20,7 +19,7 @@ import (
 const keptFile = "kept/features.npy"
 
 // gatherKept writes the keptFile, from the folders of the user's images and from the job that an update continues. Without features, it writes none.
-func (s *selector) gatherKept(ctx context.Context, d draft) (kept recipe.Kept, err error) {
+func (s *selector) gatherKept(ctx context.Context, d draft) (kept job.Kept, err error) {
 	folders := slices.DeleteFunc([]string{unsure.Find(s.Unlabelled), unsure.Find(s.Pictures)}, func(folder string) bool { return folder == "" })
 	inherits := d.teacher.inherited && d.survey.update.teacher().Kept != job.Kept{}
 	if len(folders) == 0 && !inherits || d.survey.sample || d.survey.faces || npy.Named(d.teacher.model.Location) {
@@ -100,18 +99,18 @@ func inheritKept(ctx context.Context, old job.Kept, sums []string, rows map[stri
 	return nil
 }
 
-func (w workspace) writeKept(ctx context.Context, rows map[string][]float32, width int) (recipe.Kept, error) {
+func (w workspace) writeKept(ctx context.Context, rows map[string][]float32, width int) (job.Kept, error) {
 	file, sums := w.create(keptFile), slices.Sorted(maps.Keys(rows))
 	values := make([]float32, 0, len(sums)*width)
 	for _, sum := range sums {
 		values = append(values, rows[sum]...)
 	}
 	if _, err := featurefile.Write(file, sums, width, values); err != nil {
-		return recipe.Kept{}, err
+		return job.Kept{}, err
 	}
 	written, err := featurefile.Open(ctx, file)
 	if err != nil {
-		return recipe.Kept{}, err
+		return job.Kept{}, err
 	}
-	return recipe.Kept{Kept: job.Kept{Features: keptFile, SHA256: written.Digest}, Images: len(sums)}, nil
+	return job.Kept{Features: keptFile, SHA256: written.Digest}, nil
 }

@@ -28,7 +28,6 @@ type Options struct {
 	Logger            *slog.Logger     // of raft's own messages, at debug level; default: none
 	Now               func() time.Time // the time of a command; default time.Now
 	SnapshotThreshold uint64           // commands after which the log is replaced by a snapshot; default 4096
-	SnapshotInterval  time.Duration    // how often that is looked at, or rarer up to twice; default 30s
 }
 
 // Log is a durable state. Its methods may be called from several goroutines.
@@ -182,9 +181,6 @@ func (l *Log) config(o Options, logger hclog.Logger, notify chan<- bool) *raft.C
 		c.SnapshotThreshold = o.SnapshotThreshold
 	}
 	c.TrailingLogs = 2 * c.SnapshotThreshold // back to the snapshot before, should the newest be damaged
-	if o.SnapshotInterval > 0 {
-		c.SnapshotInterval = o.SnapshotInterval
-	}
 	return c
 }
 

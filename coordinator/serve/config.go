@@ -56,8 +56,6 @@ type Config struct {
 	Authority       *certificate.Authority // issued TLS's certificate, and certifies invited workers; nil: no invitations
 	PublicAddresses []string               // https://host:port, for invitations; none: those that the inviter gives
 	Inherited       map[string][]string    // flags of coordinator serve that invited coordinators take over
-
-	started func(Addresses) // for tests and the log; may be nil
 }
 
 // DefaultConfig listens on this machine only.

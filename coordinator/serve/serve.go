@@ -138,9 +138,6 @@ func run(process context.Context, c Config, record roster.Record) (err error) {
 	defer s.keepMembership(ctx)()
 	a := s.addresses(listener)
 	s.logger.Info("coordinator started", "id", c.ID, "api", a.API, "raft", a.Raft, "broker", c.Broker.URL())
-	if c.started != nil {
-		c.started(a)
-	}
 	err = s.lead(ctx)
 	s.releaseStorage()
 	s.handOver()

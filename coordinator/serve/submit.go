@@ -266,9 +266,7 @@ func (s *server) cancel(r *http.Request, leader *control.Service) (any, error) {
 	if d.Phase.Over() {
 		return nil, refuse(api.Refused, fmt.Sprintf("run %s is already %s", name, d.Phase))
 	}
-	if in.Reason == "" {
-		in.Reason = "cancelled"
-	}
+	in.Reason = cmp.Or(in.Reason, "cancelled")
 	if err := leader.Cancel(r.Context(), name, in.Reason); err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package studio
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path"
@@ -64,9 +65,7 @@ func imageName(below string) string {
 	if len(stem) > longestName { // the end says more: it has the number
 		stem = strings.ToValidUTF8(stem[len(stem)-longestName:], "")
 	}
-	if stem == "" {
-		stem = "picture"
-	}
+	stem = cmp.Or(stem, "picture")
 	return stem + ending
 }
 

@@ -73,17 +73,6 @@ func (f Features) Top(i int) int {
 	return vector.Argmax(f.Logits[i*f.Outputs:][:f.Outputs])
 }
 
-// Accuracy is the share of images whose largest logit is their label.
-func (f Features) Accuracy() float64 {
-	right := 0
-	for i, label := range f.Labels {
-		if f.Outputs > 0 && f.Top(i) == label {
-			right++
-		}
-	}
-	return float64(right) / float64(max(1, len(f.Labels)))
-}
-
 // Labelled are the images that have a label.
 func (f Features) Labelled() Features {
 	if !slices.Contains(f.Labels, -1) {

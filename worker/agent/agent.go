@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -65,12 +66,8 @@ func Run(ctx context.Context, c Config, t Trainer) error {
 	if err := c.Validate(); err != nil {
 		return fmt.Errorf("worker: %w", err)
 	}
-	if c.JoinTimeout == 0 {
-		c.JoinTimeout = 30 * time.Second
-	}
-	if c.Grace == 0 {
-		c.Grace = 30 * time.Second
-	}
+	c.JoinTimeout = cmp.Or(c.JoinTimeout, 30*time.Second)
+	c.Grace = cmp.Or(c.Grace, 30*time.Second)
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}

@@ -8,11 +8,8 @@ import (
 	"pupil/internal/net/encode"
 )
 
-// Novelty is the name of the output that is above 1 for an image of something else, and None that of the class for such images. See Config.Detector.
-const (
-	Novelty = encode.Novelty
-	None    = "none"
-)
+// None is the name of the class for images of something else, whose output encode.Novelty is above 1. See Config.Detector.
+const None = "none"
 
 var errNoneClass = errors.New("only ONNX and TensorFlow Lite support novelty as a class; use --novelty output")
 

@@ -1,6 +1,7 @@
 package feed
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -69,12 +70,8 @@ func (c Config) withDefaults() Config {
 	if c.Channels == 0 && c.Views != nil {
 		c.Channels = c.Views.Student().Config().Channels
 	}
-	if c.Prefetch == 0 {
-		c.Prefetch = DefaultPrefetch
-	}
-	if c.Ahead == 0 {
-		c.Ahead = DefaultAhead
-	}
+	c.Prefetch = cmp.Or(c.Prefetch, DefaultPrefetch)
+	c.Ahead = cmp.Or(c.Ahead, DefaultAhead)
 	if c.Workers == 0 {
 		c.Workers = runtime.GOMAXPROCS(0)
 	}

@@ -109,7 +109,7 @@ func TestTrainingIsNotKnown(t *testing.T) {
 func TestReorder(t *testing.T) {
 	f := model.Features{Outputs: 3, Logits: []float32{1, 2, 3, 4, 5, 6}, Labels: []int{1, 0}}
 	names := images.Match([]string{"c", "a"}, []string{"a", "b", "c"})
-	if got := f.Reorder(names); got.Outputs != 2 || !slices.Equal(got.Logits, []float32{3, 1, 6, 4}) || got.Accuracy() != 0.5 {
+	if got := f.Reorder(names); got.Outputs != 2 || !slices.Equal(got.Logits, []float32{3, 1, 6, 4}) {
 		t.Errorf("%+v", got)
 	}
 }

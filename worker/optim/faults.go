@@ -39,8 +39,6 @@ func (f *faults) below1(key string, v float64) {
 	f.number(v >= 0 && v < 1, key, v, "from 0 to below 1")
 }
 
-func (f *faults) share(key string, v float64) { f.number(v >= 0 && v <= 1, key, v, "from 0 to 1") }
-
 func (f *faults) oneOf(key, v string, known []string) {
 	if !slices.Contains(known, v) {
 		f.add(key, fmt.Sprintf("is %q", v), "give one of "+strings.Join(known, ", "))

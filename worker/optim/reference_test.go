@@ -141,9 +141,6 @@ func TestSchedulesAgainstPyTorch(t *testing.T) {
 			Name: c.Name, Peak: c.Peak, Warmup: c.Warmup, Steps: c.Steps, Final: c.Final, Milestones: c.Milestones,
 			Gamma: c.Gamma, PctStart: c.PctStart, DivFactor: c.DivFactor, FinalDivFactor: c.FinalDivFactor,
 		}
-		if err := s.Validate(); err != nil {
-			t.Errorf("%s: %v", name, err)
-		}
 		if len(c.Rates) != c.Steps {
 			t.Fatalf("%s: %d rates of %d steps", name, len(c.Rates), c.Steps)
 		}

@@ -1,7 +1,6 @@
 package optim
 
 import (
-	"fmt"
 	"math"
 
 	"pupil/internal/base/random/elementary"
@@ -44,36 +43,6 @@ type Schedule struct {
 	PctStart       float64 // one_cycle: share of the cycle in which the rate rises, from 0 to 1
 	DivFactor      float64 // one_cycle: the cycle begins at Peak / DivFactor, at least 1
 	FinalDivFactor float64 // one_cycle: and ends at Peak / DivFactor / FinalDivFactor, at least 1
-}
-
-// Validate returns every fault of the schedule in one error. What the schedule has no use for is not looked at.
-func (s Schedule) Validate() error {
-	f := &faults{section: "schedule"}
-	f.oneOf("name", s.Name, Schedules())
-	if !(s.Peak > 0 && s.Peak <= math.MaxFloat64) {
-		f.list = append(f.list, fmt.Errorf("optimizer.learning_rate is %g; give a number above 0", s.Peak))
-	}
-	f.share("warmup", s.Warmup)
-	switch s.Name {
-	case ScheduleCosine:
-		f.share("final", s.Final)
-	case ScheduleStep:
-		last := s.Warmup
-		for i, m := range s.Milestones {
-			f.number(m > last && m < 1, fmt.Sprintf("milestones[%d]", i), m,
-				fmt.Sprintf("above %g (the warm-up, or the milestone before it) and below 1", last))
-			if m > last {
-				last = m
-			}
-		}
-		f.number(s.Gamma > 0 && s.Gamma <= 1, "gamma", s.Gamma, "above 0 and at most 1")
-	case ScheduleOneCycle:
-		f.share("pct_start", s.PctStart)
-		f.number(s.DivFactor >= 1 && s.DivFactor <= math.MaxFloat64, "div_factor", s.DivFactor, "of 1 or more")
-		f.number(s.FinalDivFactor >= 1 && s.FinalDivFactor <= math.MaxFloat64, "final_div_factor", s.FinalDivFactor,
-			"of 1 or more")
-	}
-	return f.err()
 }
 
 // Rate is the learning rate of a step, 0 <= step < Steps.

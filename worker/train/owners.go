@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"pupil/internal/base/subset"
 )
 
 // owners are the ranks that find a matrix's factor for all.
@@ -14,15 +16,9 @@ const leastOwners = 3
 
 // owners divides the matrices among some workers. The costliest matrix comes first, and each goes to the two that have the least to do.
 func (d *directions) owners(workers int) []owners {
-	order := make([]int, len(d.matrices))
-	for i := range order {
-		order[i] = i
-	}
+	order := subset.All(len(d.matrices))
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(d.matrices[b].Work(), d.matrices[a].Work()) })
-	all, work, ranks := make([]owners, len(order)), make([]int, workers), make([]int, workers)
-	for i := range ranks {
-		ranks[i] = i
-	}
+	all, work, ranks := make([]owners, len(order)), make([]int, workers), subset.All(workers)
 	for _, i := range order {
 		slices.SortStableFunc(ranks, func(a, b int) int { return cmp.Compare(work[a], work[b]) })
 		all[i] = owners{ranks[0], ranks[1]}

@@ -105,10 +105,5 @@ func (p *pending) discard() {
 
 // continues says whether the lanes that have begun are among those that the worker runs, so that the step can continue.
 func (p *pending) continues(carried []int) bool {
-	for _, l := range p.started {
-		if !slices.Contains(carried, l) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(p.started, func(l int) bool { return !slices.Contains(carried, l) })
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"pupil/augment"
+	"pupil/internal/base/subset"
 	"pupil/internal/data/classname"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/imagefile"
@@ -92,9 +93,6 @@ func (c *Collection) read(ctx context.Context, image int) ([]byte, error) {
 // Long says whether many images are far from square.
 func (c *Collection) Long() bool { return c.shapes.Long() }
 
-// Strips counts the images of which a centred square shows half or less.
-func (c *Collection) Strips() int { return c.shapes.Strips() }
-
 // match returns the collection's labels by a source's label + 1, and adds the classes that are new.
 func (c *Collection) match(classes []string) []int {
 	known, labels := map[string]int{}, []int{-1}
@@ -113,18 +111,8 @@ func (c *Collection) match(classes []string) []int {
 	return labels
 }
 
-// Only returns the part of the collection that has features, and these as a matrix. They are given by the images' sums.
-func (c *Collection) Only(features map[string][]float32) (part *Collection, matrix []float32) {
-	part, matrix, _ = c.With(func(take func(string, []float32) error) error {
-		for sum, row := range features {
-			_ = take(sum, row) // which does not fail
-		}
-		return nil
-	})
-	return part, matrix
-}
-
-// With is Only for features that are streamed, so that the matrix is their only copy in memory. It reads them twice.
+// With returns the part of the collection that has features, and these as a matrix. They are streamed by the images' sums, and read twice, so that the
+// matrix is their only copy in memory.
 func (c *Collection) With(features func(take func(sum string, row []float32) error) error) (part *Collection, matrix []float32, err error) {
 	rows, width := map[string][]int{}, 0 // of the matrix, by sum
 	err = features(func(sum string, row []float32) error {
@@ -156,9 +144,5 @@ func pick[T any](values []T, indices []int) []T {
 	if len(indices) == len(values) {
 		return slices.Clip(values)
 	}
-	picked := make([]T, len(indices))
-	for i, index := range indices {
-		picked[i] = values[index]
-	}
-	return picked
+	return subset.Pick(values, indices)
 }

@@ -1,6 +1,7 @@
 package check_test
 
 import (
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -48,7 +49,15 @@ func reviewed(t *testing.T, task string, label func(i int) string) *check.Result
 	if _, err := all.Add(t.Context(), parts[0], "", false, nil); err != nil {
 		t.Fatal(err)
 	}
-	seen, matrix := all.Only(features)
+	seen, matrix, err := all.With(func(take func(string, []float32) error) (err error) {
+		for sum, row := range features {
+			err = errors.Join(err, take(sum, row))
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
 	result, err := seen.Review(t.Context(), matrix, 3)
 	if err != nil {
 		t.Fatal(err)

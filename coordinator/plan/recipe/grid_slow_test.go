@@ -369,7 +369,8 @@ var situations = map[string]func(*draw){
 			d.head("dinov2", "siglip")
 		}
 		if d.update(); d.Head && d.sometimes(3) {
-			d.Kept = recipe.Kept{Kept: job.Kept{Features: "kept/features.npy", SHA256: checksum}, Images: one(d, 5, d.Pictures.Train*2/3)}
+			d.Kept = job.Kept{Features: "kept/features.npy", SHA256: checksum}
+			_ = one(d, 5, d.Pictures.Train*2/3) // The recorded plans depend on this draw.
 		}
 	},
 	"update-of-a-cut": func(d *draw) {

@@ -3,7 +3,6 @@ package recipe
 import (
 	"pupil/coordinator/plan/intent"
 	"pupil/coordinator/plan/threshold"
-	"pupil/internal/data/matters"
 	"pupil/internal/net/arch"
 )
 
@@ -35,9 +34,7 @@ type brief struct {
 //
 // Two epochs of CIFAR-10 reach 86% in 390 steps or more, but 84% in 96 and 80% in 48 (single runs), to which the critical batch is a rough fit.
 func newBrief(w Requirements) brief {
-	if w.Pictures.Matters |= w.Overrides.Matters; w.Pictures.Sided {
-		w.Pictures.Matters |= matters.Orientation
-	}
+	w.Pictures.Matters |= w.Overrides.Matters
 	if w.afresh() {
 		w.Start = w.fromOrigin()
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/plan/recipe"
+	"pupil/internal/data/matters"
 	"pupil/internal/job"
 	"pupil/internal/task/tasktest"
 )
@@ -56,7 +57,7 @@ var examples = map[string]recipe.Requirements{
 		Start: stockStudent, Teacher: stockTeacher, Head: true,
 	},
 	"number": {
-		Task: "number", Pictures: recipe.Pictures{Train: 1200, Targets: 1200, Held: 200, Classes: alike(0, 5), Side: 224, Channels: 3, Sided: true},
+		Task: "number", Pictures: recipe.Pictures{Train: 1200, Targets: 1200, Held: 200, Classes: alike(0, 5), Side: 224, Channels: 3, Matters: matters.Orientation},
 		Start: stockStudent, Teacher: stockTeacher, Head: true, Weak: true,
 	},
 	"masks": {
@@ -87,7 +88,7 @@ var examples = map[string]recipe.Requirements{
 	},
 	"extractor": {Pictures: recipe.Pictures{Train: 1500, Held: 75, Side: 224, Channels: 3}, Start: stockStudent, Teacher: stockTeacher},
 	"drawings": {Pictures: recipe.Pictures{
-		Train: 60, Held: 15, Classes: alike(30, 2), Side: 32, Channels: 1, Sided: true, Background: "white", Levels: [2]float64{0, 4100}, Mean: 0.857446, Std: 0.35,
+		Train: 60, Held: 15, Classes: alike(30, 2), Side: 32, Channels: 1, Matters: matters.Orientation, Background: "white", Levels: [2]float64{0, 4100}, Mean: 0.857446, Std: 0.35,
 	}},
 	"faint": {
 		Pictures: recipe.Pictures{Train: 500, Held: 100, Classes: alike(250, 2), Side: 200, Channels: 1, Faint: [2]float64{0.1, 0.2}, Mean: 0.12, Std: 0.01},

@@ -20,7 +20,6 @@ type Pictures struct {
 	Spare    int   // unlabelled images that are held out in their place
 	Classes  []int // images to train on of each class; empty: they have no labels
 	Targets  int   // images to train on that have tags or a number; Classes then has a zero for each tag or bin
-	Sided    bool  // mirrored, an image can be one of another class: the same as matters.Orientation in Matters
 	Side     int   // median of their shorter sides, in pixels
 	Long     bool  // enough are far from square to squash all
 	Channels int   // 1: all are grey
@@ -178,12 +177,12 @@ type Requirements struct {
 	Inclusive bool    // the Minutes also cover the planning; else they are the run's own
 	Left      float64 // of inclusive minutes, those until the run must have ended with its evaluation; see Recipe.Allow
 
-	Descriptions string // as teacher.head.descriptions
-	Calibrate    bool   // the labels correct the scores of the Prompt, whose names are only those of folders
-	Other        string // the class of the images that no name fits; "": none
-	Second       *Model // whose features the head also takes; nil: none
-	SecondInt8   bool   // it is quantized
-	Kept         Kept
+	Descriptions string   // as teacher.head.descriptions
+	Calibrate    bool     // the labels correct the scores of the Prompt, whose names are only those of folders
+	Other        string   // the class of the images that no name fits; "": none
+	Second       *Model   // whose features the head also takes; nil: none
+	SecondInt8   bool     // it is quantized
+	Kept         job.Kept // features of the images that a cascade has kept, which a job need not compute
 
 	Detects    bool // the teacher finds the objects that the Prompt names, and the student learns its boxes
 	Unlabelled int  // images without a label that it has the time to see; 0: all
@@ -198,12 +197,6 @@ type Best struct {
 // Admits reports whether the model may have a teacher of so many megabytes.
 func (b Best) Admits(megabytes float64) bool {
 	return b.Model != "" && b.Model != job.BestStudent && (b.Megabytes == 0 || megabytes <= b.Megabytes)
-}
-
-// Kept is the teacher's features of the images that a cascade has kept, which a job need not compute.
-type Kept struct {
-	job.Kept
-	Images int // how many; no plan depends on it
 }
 
 func (w Requirements) traits() task.Traits { return tasks.Traits(w.Task) }

@@ -47,7 +47,7 @@ func TestUpdateOfUnlabelledImagesUsesItsMinutes(t *testing.T) {
 	kept := job.Kept{Features: "kept/features.npy", SHA256: strings.Repeat("0", 64)}
 	r, err := recipe.Choose(recipe.Requirements{
 		Name: "more", Train: "train", Test: "test", Minutes: 10, Previous: &recipe.Previous{Job: old}, Head: true, Distils: true,
-		Kept:     recipe.Kept{Kept: kept, Images: 700},
+		Kept:     kept,
 		Pictures: recipe.Pictures{Train: 1700, Held: 200, Classes: []int{500, 500}, Side: 400, Channels: 3},
 		Start:    &recipe.Model{Location: "start", Architecture: "mobilenet_v3_large", Width: 1, Size: 224, Channels: 3, Deep: true, Tuned: true},
 		Teacher:  &recipe.Model{Location: "teacher", Architecture: "dinov2", Size: 224, Patch: 14, Channels: 3, Features: 384},

@@ -20,7 +20,6 @@ const Images = 192
 
 // Config has the settings of a survey and its cuts.
 type Config struct {
-	Keep     []int                 // values besides the features and the heads' outputs that must keep their channels
 	Backbone bool                  // the network will get new heads, so its features may be cut too
 	Threads  int                   // 0: all processors
 	Progress func(done, total int) // may be nil; Measure and each Cut count separately
@@ -74,9 +73,9 @@ func Measure(ctx context.Context, g *graph.Graph, images []float32, c Config) (*
 
 // outline returns a survey that knows what can be cut, but not yet the damage.
 func outline(g *graph.Graph, c Config) *Survey {
-	s := &Survey{outputs: append(slices.Sorted(maps.Values(g.Outputs)), c.Keep...), fixed: c.Keep}
+	s := &Survey{outputs: slices.Sorted(maps.Values(g.Outputs))}
 	if !c.Backbone {
-		s.fixed = append(g.ValuesOf(graph.Pooled, graph.Logits, graph.Projection), c.Keep...)
+		s.fixed = g.ValuesOf(graph.Pooled, graph.Logits, graph.Projection)
 		// A map that is pooled into the features stays too: by a mean, or by a depthwise layer as in MobileFaceNet.
 		pools := func(o graph.Op) bool { return o.Type == graph.Depthwise && o.In[0] == g.Value(graph.FeatureMap) }
 		if g.Maker(g.Value(graph.Pooled)).Type == graph.Mean || slices.ContainsFunc(g.Ops, pools) {

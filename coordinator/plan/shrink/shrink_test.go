@@ -112,15 +112,6 @@ func TestSameCutWithAnyThreads(t *testing.T) {
 	}
 }
 
-func TestKeptValueStays(t *testing.T) {
-	g := wasteful()
-	v := named(g, "idle").Out
-	s := must(shrink.Measure(t.Context(), g, images(g, 8, 1), shrink.Config{Keep: []int{v}}))
-	if cut := must(s.Cut(t.Context(), s.Least())); cut.Values[v] != g.Values[v] || cut.Maker(v).Name != "idle" {
-		t.Errorf("the value has the shape %v, and comes from %q", cut.Values[v], cut.Maker(v).Name)
-	}
-}
-
 func TestPoorImages(t *testing.T) {
 	g := wasteful()
 	one := images(g, 1, 1)

@@ -3,6 +3,7 @@ package dataset
 import (
 	"archive/tar"
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -55,9 +56,7 @@ func NewWriter(b storage.Bucket, o WriterOptions) (*Writer, error) {
 	if o.ShardSize < 0 {
 		return nil, fmt.Errorf("pack dataset: shard size %d, want 1 or more", o.ShardSize)
 	}
-	if o.ShardSize == 0 {
-		o.ShardSize = DefaultShardSize
-	}
+	o.ShardSize = cmp.Or(o.ShardSize, DefaultShardSize)
 	if err := checkClasses(o.Classes); err != nil {
 		return nil, fmt.Errorf("pack dataset: %w", err)
 	}

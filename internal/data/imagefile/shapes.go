@@ -19,6 +19,3 @@ func (s *Shapes) Add(aspect float32) {
 
 // Long reports whether many are far from square.
 func (s Shapes) Long() bool { return 20*s.long > s.all || 50*s.strips > s.all }
-
-// Strips counts the images that are at least twice as long as wide.
-func (s Shapes) Strips() int { return s.strips }

@@ -1,6 +1,7 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -264,9 +265,7 @@ func Unread(others map[string]int) []string {
 	var endings, advice []string
 	for _, ending := range slices.Sorted(maps.Keys(others)) {
 		name := ending
-		if name == "" {
-			name = "without an extension"
-		}
+		name = cmp.Or(name, "without an extension")
 		endings = append(endings, fmt.Sprintf("%d %s", others[ending], name))
 		if what := filetype.Advice(ending); what != "" && !slices.Contains(advice, what) {
 			advice = append(advice, what)

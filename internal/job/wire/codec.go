@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"reflect"
+	"slices"
 
 	"pupil/internal/base/schema"
 )
@@ -93,67 +95,43 @@ func As[T Message](data []byte) (T, error) {
 	return none, fmt.Errorf("got a message of kind %s, expected %s", m.kind(), none.kind())
 }
 
-func decodeBody(e envelope) (Message, error) {
-	switch e.Kind {
-	case Register{}.kind():
-		return body[Register](e)
-	case Registered{}.kind():
-		return body[Registered](e)
-	case Refused{}.kind():
-		return body[Refused](e)
-	case Heartbeat{}.kind():
-		return body[Heartbeat](e)
-	case Ack{}.kind():
-		return body[Ack](e)
-	case Leave{}.kind():
-		return body[Leave](e)
-	case Plan{}.kind():
-		return body[Plan](e)
-	case Stop{}.kind():
-		return body[Stop](e)
-	case Abort{}.kind():
-		return body[Abort](e)
-	case Prepare{}.kind():
-		return body[Prepare](e)
-	case Prepared{}.kind():
-		return body[Prepared](e)
-	case Draining{}.kind():
-		return body[Draining](e)
-	case Pause{}.kind():
-		return body[Pause](e)
-	case Began{}.kind():
-		return body[Began](e)
-	case Noticed{}.kind():
-		return body[Noticed](e)
-	case Report{}.kind():
-		return body[Report](e)
-	case Distributions{}.kind():
-		return body[Distributions](e)
-	case CheckpointSaved{}.kind():
-		return body[CheckpointSaved](e)
-	case Ended{}.kind():
-		return body[Ended](e)
-	case Inspect{}.kind():
-		return body[Inspect](e)
-	case Inspected{}.kind():
-		return body[Inspected](e)
-	case LookAt{}.kind():
-		return body[LookAt](e)
-	case LookAway{}.kind():
-		return body[LookAway](e)
-	case Looked{}.kind():
-		return body[Looked](e)
-	}
-	return nil, errors.New("unknown kind")
+// messages has one of each kind that can be decoded.
+var messages = []Message{
+	Register{},
+	Registered{},
+	Refused{},
+	Heartbeat{},
+	Ack{},
+	Leave{},
+	Plan{},
+	Stop{},
+	Abort{},
+	Prepare{},
+	Prepared{},
+	Draining{},
+	Pause{},
+	Began{},
+	Noticed{},
+	Report{},
+	Distributions{},
+	CheckpointSaved{},
+	Ended{},
+	Inspect{},
+	Inspected{},
+	LookAt{},
+	LookAway{},
+	Looked{},
 }
 
-func body[T Message](e envelope) (Message, error) {
-	var m T
-	if err := schema.One(e.Body, &m); err != nil {
+func decodeBody(e envelope) (Message, error) {
+	i := slices.IndexFunc(messages, func(known Message) bool { return known.kind() == e.Kind })
+	if i < 0 {
+		return nil, errors.New("unknown kind")
+	}
+	p := reflect.New(reflect.TypeOf(messages[i]))
+	if err := schema.One(e.Body, p.Interface()); err != nil {
 		return nil, err
 	}
-	if err := m.validate(); err != nil {
-		return nil, err
-	}
-	return m, nil
+	m := p.Elem().Interface().(Message)
+	return m, m.validate()
 }

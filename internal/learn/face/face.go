@@ -82,7 +82,7 @@ var ErrNone = errors.New("no face was found")
 type Search struct {
 	Finder    *Finder
 	Landmarks [5][2]float64 // in the pixels of the network's input
-	Upright   bool          // see Finder.FindUpright
+	Upright   bool          // the images are known to be upright, as a video's frames are; one without a face then takes a quarter of the time
 	Largest   bool          // only the largest face reaches the network, and a photograph without one gives ErrNone
 	Aligned   int           // the side of the square images that a server takes for aligned faces; 0: none
 }

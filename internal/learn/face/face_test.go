@@ -83,7 +83,7 @@ func TestTurnedImages(t *testing.T) {
 					}
 				}
 			}
-			if found, err := finder.FindUpright(img); err != nil || (len(found) == 2) != (quarters == 0) {
+			if found, err := (&face.Search{Finder: finder, Upright: true}).Find(img); err != nil || (len(found) == 2) != (quarters == 0) {
 				t.Errorf("%d turns, taken as upright: %v, %v", quarters, found, err)
 			}
 		})

@@ -33,9 +33,6 @@ var ErrCrowd = fmt.Errorf("it has more than %d faces; cut it into parts", MaxFac
 // of such a face are turned with it, so that Align sets it upright.
 func (f *Finder) Find(img *augment.Image) ([]Face, error) { return f.find(img, true) }
 
-// FindUpright is Find for an image that is known to be upright, such as a video's frame. Where there is no face, it takes a quarter of the time.
-func (f *Finder) FindUpright(img *augment.Image) ([]Face, error) { return f.find(img, false) }
-
 func (f *Finder) find(img *augment.Image, turning bool) ([]Face, error) {
 	levels := pyramid(img)
 	found, err := f.search(levels, 0)

@@ -2,6 +2,7 @@ package arch
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -85,9 +86,7 @@ func List(g *graph.Graph, keep *graph.Interface) (Config, *graph.State, error) {
 		return Config{}, nil, errors.New("its features are computed from its logits")
 	}
 	d.Features, d.FeatureMap = at[g.Value(graph.Pooled)], at[g.Value(graph.FeatureMap)]
-	if d.FeatureMap == 0 {
-		d.FeatureMap = d.Features
-	}
+	d.FeatureMap = cmp.Or(d.FeatureMap, d.Features)
 	return Config{Architecture: ONNX, Width: 1, Outputs: d.Outputs, Size: g.Values[0].H, Channels: g.Values[0].C, Listing: d.encode()}, state, nil
 }
 

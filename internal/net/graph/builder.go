@@ -24,9 +24,7 @@ func NewBuilder(size, channels int) *Builder {
 // Op adds an operation whose output has a shape.
 func (b *Builder) Op(o Op, s Shape) int {
 	o.Out = len(b.Values)
-	if o.Name == "" {
-		o.Name = b.Block
-	}
+	o.Name = cmp.Or(o.Name, b.Block)
 	b.Values, b.Ops = append(b.Values, s), append(b.Ops, o)
 	return o.Out
 }

@@ -147,6 +147,3 @@ func (m *Model) Fixed() bool {
 	in, _ := InputOf(m.file) // NewModel has checked it
 	return in.Height > 0
 }
-
-// Features is the width of the pooled features.
-func (m *Model) Features() int { return m.Graph.Shape(graph.Pooled).C }

@@ -198,7 +198,7 @@ func survive(t *testing.T, data []byte) {
 		compute(t, net.Graph, make([]float32, 2*net.Graph.Values[0].Len()), infer.FreezeConfig{Quantized: len(data)%2 == 0}, 1,
 			slices.Collect(maps.Values(net.Outputs))...)
 	}
-	if m, err := onnxgraph.NewModel(f, onnxgraph.Options{Size: testonnx.Size, Classifier: len(data)%3 == 0}); err == nil && m.Features() < 1 {
+	if m, err := onnxgraph.NewModel(f, onnxgraph.Options{Size: testonnx.Size, Classifier: len(data)%3 == 0}); err == nil && m.Graph.Shape(graph.Pooled).C < 1 {
 		t.Error("a model without features")
 	}
 }

@@ -1,6 +1,7 @@
 package certificate
 
 import (
+	"cmp"
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -106,9 +107,7 @@ func (a *Authority) sign(r Request, key crypto.PublicKey, now time.Time) ([]byte
 	if r.Name == "" {
 		r.Name = r.Hosts[0]
 	}
-	if r.Life == 0 {
-		r.Life = HostLife
-	}
+	r.Life = cmp.Or(r.Life, HostLife)
 	if now.After(a.certificate.NotAfter) {
 		return nil, fmt.Errorf("the authority's certificate expired on %s", day(a.certificate.NotAfter))
 	}

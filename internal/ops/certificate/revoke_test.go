@@ -2,6 +2,7 @@ package certificate_test
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"math/big"
 	"net"
 	"os"
@@ -85,7 +86,7 @@ func TestRevoke(t *testing.T) {
 	a, pair := authority(t)
 	server, serverFiles, serverSerial := source(t, a, pair.Certificate)
 	client, clientFiles, clientSerial := source(t, a, pair.Certificate)
-	serving, routes := server.Server(tls.RequireAndVerifyClientCert), client.Routes("localhost")
+	serving, routes := server.Server(tls.RequireAndVerifyClientCert), client.Routes(func(*x509.Certificate) bool { return false }, "localhost")
 	check := func(what, atServer, atClient string) {
 		t.Helper()
 		for name, config := range map[string]*tls.Config{"client": client.Client(), "route": routes.Clone()} {

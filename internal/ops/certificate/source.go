@@ -193,12 +193,8 @@ func (s *Source) Client() *tls.Config {
 
 // Routes returns one lasting configuration for both dialling and listening. Each side presents its certificate. The listener's must match one of the
 // hosts, or the dialled name.
-func (s *Source) Routes(hosts ...string) *tls.Config {
-	return s.RoutesAmong(func(*x509.Certificate) bool { return false }, hosts...)
-}
-
-// RoutesAmong is Routes for a cluster that can grow. A listener's certificate from the CA is also accepted if member says so.
-func (s *Source) RoutesAmong(member func(*x509.Certificate) bool, hosts ...string) *tls.Config {
+// Since a cluster can grow, a listener's certificate from the CA is also accepted if member says so.
+func (s *Source) Routes(member func(*x509.Certificate) bool, hosts ...string) *tls.Config {
 	if s == nil {
 		return nil
 	}

@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"cmp"
 	"errors"
 	"sync"
 	"sync/atomic"
@@ -192,9 +193,7 @@ func (w *Worker) Began(from string) {
 	if w == nil {
 		return
 	}
-	if from == "" {
-		from = "itself"
-	}
+	from = cmp.Or(from, "itself")
 	w.generations.WithLabelValues(from).Inc()
 	w.time.enter(inStep)
 }

@@ -131,8 +131,8 @@ func TestJobKnowsTheSchedules(t *testing.T) {
 			Name: name, Peak: 1, Warmup: s.Warmup, Steps: 10, Final: s.Final, Milestones: s.Milestones, Gamma: s.Gamma,
 			PctStart: s.PctStart, DivFactor: s.DivFactor, FinalDivFactor: s.FinalDivFactor,
 		}
-		if err := c.Validate(); err != nil {
-			t.Errorf("%s: %v", name, err)
+		if rate := c.Rate(c.Steps / 2); !(rate > 0 && rate <= c.Peak) {
+			t.Errorf("%s: the rate halfway is %v", name, rate)
 		}
 	}
 }

@@ -67,7 +67,7 @@ func TestNoveltyInRuntimes(t *testing.T) {
 		}
 		files, inTFLite = append(files, write("tflite")), append(inTFLite, r)
 		got := rawInONNXRuntime(t, modules, write("onnxruntime"), pixels, 1, size, "uint8")
-		check("ONNX Runtime", append(got[encode.Probabilities], got[export.Novelty]...), r)
+		check("ONNX Runtime", append(got[encode.Probabilities], got[encode.Novelty]...), r)
 		if v.precision != export.Float32 {
 			continue
 		}

@@ -2,6 +2,7 @@
 package testscene
 
 import (
+	"cmp"
 	"image"
 	"math"
 	"testing"
@@ -23,12 +24,8 @@ type View struct {
 // PNG draws the view.
 func (v View) PNG(t testing.TB) []byte {
 	t.Helper()
-	if v.Side == 0 {
-		v.Side = 64
-	}
-	if v.Zoom == 0 {
-		v.Zoom = 1
-	}
+	v.Side = cmp.Or(v.Side, 64)
+	v.Zoom = cmp.Or(v.Zoom, 1)
 	r := random.New(random.PurposeTest, uint64(v.Scene))
 	var waves [6][3]float64
 	for i := range waves {

@@ -24,10 +24,9 @@ import (
 // Store keeps files that are fetched when they are first needed. Their names end with "-", the first digits of their SHA-256,
 // and an extension.
 type Store struct {
-	Folder  string       // where fetched files go
-	Others  []string     // folders that may have them, too; they are only read
-	Address string       // URL below which the files lie
-	Client  *http.Client // nil: one of its own, which uses the proxy of the environment
+	Folder  string   // where fetched files go
+	Others  []string // folders that may have them, too; they are only read
+	Address string   // URL below which the files lie
 }
 
 // Bounds of a download.
@@ -155,10 +154,7 @@ func (s *Store) attempt(ctx context.Context, file string, f disk.File, have int6
 	if have > 0 {
 		request.Header.Set("Range", fmt.Sprintf("bytes=%d-", have))
 	}
-	client := s.Client
-	if client == nil {
-		client = &http.Client{Transport: certificate.Downloads()}
-	}
+	client := &http.Client{Transport: certificate.Downloads()}
 	response, err := client.Do(request)
 	if advice := certificate.Advice(err); advice != "" {
 		return false, fmt.Errorf("%w; %s", err, advice)

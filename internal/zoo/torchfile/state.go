@@ -3,6 +3,7 @@ package torchfile
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"pupil/internal/zoo/pickle"
@@ -162,12 +163,7 @@ func (s *search) module(d *pickle.Dict, prefix string, depth int) error {
 
 // has reports whether a set holds a text.
 func has(d *pickle.Dict, name string) bool {
-	for _, k := range d.Keys {
-		if k == any(name) {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(d.Keys, any(name))
 }
 
 // describe says what a value is that holds no weights.

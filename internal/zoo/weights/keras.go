@@ -2,6 +2,7 @@ package weights
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -92,9 +93,7 @@ func (k *keras) conv(name, norm, class string, taps, stride int, active bool) in
 		outputs = k.tensor(name+".weight", l.Name+"/depthwise_kernel", 4, 2, 3, 0, 1)
 	}
 	n := k.next("BatchNormalization", "a batch norm", func(c tfjs.Config) bool {
-		if k.epsilon == 0 {
-			k.epsilon = c.Epsilon
-		}
+		k.epsilon = cmp.Or(k.epsilon, c.Epsilon)
 		return c.Epsilon > 0 && c.Epsilon == k.epsilon
 	})
 	for _, pair := range [][2]string{{"weight", "gamma"}, {"bias", "beta"}, {"running_mean", "moving_mean"}, {"running_var", "moving_variance"}} {

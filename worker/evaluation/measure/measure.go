@@ -7,6 +7,7 @@
 package measure
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -61,12 +62,8 @@ type Classified struct {
 
 // Of measures features of training and test images, which have labels.
 func Of(train, test model.Features, c Config) (*Measures, error) {
-	if c.Temperature == 0 {
-		c.Temperature = defaultTemperature
-	}
-	if c.FalseAccept == 0 {
-		c.FalseAccept = defaultFalseAccept
-	}
+	c.Temperature = cmp.Or(c.Temperature, defaultTemperature)
+	c.FalseAccept = cmp.Or(c.FalseAccept, defaultFalseAccept)
 	if len(c.Neighbours) == 0 {
 		c.Neighbours = DefaultNeighbours
 	}

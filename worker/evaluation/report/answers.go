@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"html/template"
+	"maps"
 	"slices"
 
 	"pupil/internal/base/plural"
@@ -136,9 +137,7 @@ func matrixOf(tallies []tally) *matrix {
 	var guessed []string
 	for _, t := range tallies {
 		m.Columns = append(m.Columns, t.Class)
-		for guess := range t.guesses {
-			guessed = append(guessed, guess)
-		}
+		guessed = slices.AppendSeq(guessed, maps.Keys(t.guesses))
 	}
 	if len(m.Columns) > mostShown {
 		return nil
