@@ -20,15 +20,14 @@ import (
 	"pupil/internal/job/wire"
 	"pupil/internal/model"
 	"pupil/internal/task"
-	"pupil/internal/task/classes"
 	"pupil/internal/task/prelabel"
 )
 
 // Answer is what a student says to an image.
 type Answer struct {
 	album.Path
-	Guesses []classes.Guess `json:"guesses"`        // the most probable first
-	None    bool            `json:"none,omitempty"` // it perhaps shows none of the classes
+	Guesses []model.Guess `json:"guesses"`        // the most probable first
+	None    bool          `json:"none,omitempty"` // it perhaps shows none of the classes
 
 	AnsweredBy string `json:"answered_by,omitempty"` // of a cascade
 

@@ -12,7 +12,7 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/job/wire"
 	"pupil/internal/learn/confidence"
-	"pupil/internal/task/classes"
+	"pupil/internal/model"
 )
 
 // score is how a student does on the test set.
@@ -57,7 +57,7 @@ func (s *Studio) score(ctx context.Context, r *Result) (*score, error) {
 		}
 		a := Answer{Path: m.Files[0].Path}
 		if g, answered := guesses[m.Sum]; answered {
-			a.Guesses = []classes.Guess{{Class: names.now(g.Class), Probability: g.Probability}}
+			a.Guesses = []model.Guess{{Class: names.now(g.Class), Probability: g.Probability}}
 		}
 		out.answers = append(out.answers, a)
 	}
@@ -91,11 +91,11 @@ func (p *Project) relabelled(number int, labels map[album.Sum]string, differ fun
 }
 
 // predictions returns a student's class for each test image. It stores them, so that each image is classified once.
-func (s *Studio) predictions(ctx context.Context, number int, images []album.TestImage) (map[album.Sum]classes.Guess, error) {
+func (s *Studio) predictions(ctx context.Context, number int, images []album.TestImage) (map[album.Sum]model.Guess, error) {
 	s.scoring.Lock()
 	defer s.scoring.Unlock()
 	p := s.project
-	guesses, err := readMap[album.Sum, classes.Guess](p.training(number, predictionsFile))
+	guesses, err := readMap[album.Sum, model.Guess](p.training(number, predictionsFile))
 	images = slices.DeleteFunc(slices.Clone(images), func(m album.TestImage) bool { return guesses[m.Sum].Class != "" })
 	if err != nil || len(images) == 0 {
 		return guesses, err

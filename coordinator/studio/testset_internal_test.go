@@ -16,8 +16,8 @@ import (
 	"pupil/coordinator/studio/album"
 	"pupil/internal/data/assisted"
 	"pupil/internal/data/target"
+	"pupil/internal/model"
 	"pupil/internal/ops/freeport"
-	"pupil/internal/task/classes"
 	"pupil/internal/tools/testdisk"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testscene"
@@ -38,9 +38,9 @@ func fill(t *testing.T, s *Studio, class string, from, to int) {
 // trainConstant gathers the images of a training, and stores the results of a student that answers its first class to everything.
 func trainConstant(t *testing.T, s *Studio, number, from int, names ...string) {
 	t.Helper()
-	w, said := request{From: from, Made: &plan.Result{Classes: names}}, map[album.Sum]classes.Guess{}
+	w, said := request{From: from, Made: &plan.Result{Classes: names}}, map[album.Sum]model.Guess{}
 	for n := range 200 {
-		said[album.SumOf(drawn(t, n))] = classes.Guess{Class: names[0], Probability: 1}
+		said[album.SumOf(drawn(t, n))] = model.Guess{Class: names[0], Probability: 1}
 	}
 	for name, v := range map[string]any{requestFile: w, predictionsFile: said, answersFile: []Answer{}, "run/summary.json": nil, "job/job.yaml": map[string]string{"name": "x"}} {
 		testfile.Write(t, s.project.training(number, name), testfile.Marshal(t, v))

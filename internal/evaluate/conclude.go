@@ -10,7 +10,6 @@ import (
 	"pupil/internal/job/wire"
 	"pupil/internal/learn/frequency"
 	"pupil/internal/model"
-	"pupil/internal/task/classes"
 )
 
 // conclude calibrates and scores the classifier that the run leaves, and adds its figures and verdict to the report.
@@ -41,7 +40,7 @@ func (e *evaluation) conclude(ctx context.Context, m *model.Model, present *mode
 	if w.Training, err = e.onTraining(c, trained.training); err != nil {
 		return err
 	}
-	var guesses []classes.Guess
+	var guesses []model.Guess
 	score, mistakes, err := e.score(ctx, c.TopClass(), test.Results(e.classes), func(a model.Answer) error {
 		guesses = append(guesses, model.GuessOf(a.Prediction))
 		return nil
@@ -153,7 +152,7 @@ func (e *evaluation) unknown(test model.Features) (indices []int) {
 }
 
 // recalls scores the guesses for held-out images class by class.
-func (e *evaluation) recalls(labels []int, guesses []classes.Guess) []wire.Recall {
+func (e *evaluation) recalls(labels []int, guesses []model.Guess) []wire.Recall {
 	recalls := make([]wire.Recall, len(e.classes))
 	for label, class := range e.classes {
 		recalls[label].Class = class
@@ -197,7 +196,7 @@ func mostFrequent(labels []int) float64 {
 }
 
 // confused lists the classes that are taken for others, the most frequent pair first.
-func confused(labels []int, guesses []classes.Guess, classes []string) []wire.Confusion {
+func confused(labels []int, guesses []model.Guess, classes []string) []wire.Confusion {
 	type pair struct {
 		label int
 		guess string

@@ -20,6 +20,9 @@ import (
 	"pupil/storage"
 )
 
+// Guess is a class and its probability. Callers name it here, and so need not know the task's package.
+type Guess = classes.Guess
+
 // Softmax turns logits into probabilities, in place.
 func Softmax(logits []float64) []float64 {
 	vector.Softmax(logits)
@@ -161,13 +164,13 @@ func (c *Classifier) TopClass() *Predictor {
 }
 
 // GuessOf returns the class and the probability in a prediction of topClass.
-func GuessOf(p task.Prediction) classes.Guess {
+func GuessOf(p task.Prediction) Guess {
 	return p.(classes.Prediction).Classes[0]
 }
 
 // Guesses returns the most probable class of each image.
-func (c *Classifier) Guesses(f Features) []classes.Guess {
-	p, out := c.TopClass(), make([]classes.Guess, len(f.Labels))
+func (c *Classifier) Guesses(f Features) []Guess {
+	p, out := c.TopClass(), make([]Guess, len(f.Labels))
 	for i := range out {
 		out[i] = GuessOf(p.Predict(Result{Pooled: f.Row(i), Logits: f.Logits[i*f.Outputs:][:f.Outputs]}))
 	}

@@ -15,7 +15,7 @@ import (
 	"pupil/internal/kernel/vector"
 	"pupil/internal/model"
 	"pupil/internal/task"
-	"pupil/internal/task/boxes"
+	"pupil/internal/task/detector"
 	"pupil/internal/task/scene"
 	"pupil/storage"
 	"pupil/storage/safetensors"
@@ -109,7 +109,7 @@ func (a *Answers) Save(ctx context.Context, j *setup.Job) error {
 	}
 	classes, row := len(a.Head.Classes), len(a.Head.Classes)
 	if a.from.detects() {
-		row = boxes.RowWidth
+		row = detector.RowWidth
 	}
 	f := &safetensors.File{Metadata: answersIdentity(j), Tensors: []safetensors.Tensor{
 		safetensors.ViewOfFloat32("answers", []int{len(a.Probabilities) / row, row}, a.Probabilities),

@@ -12,7 +12,7 @@ import (
 	"pupil/internal/kernel"
 	"pupil/internal/model"
 	"pupil/internal/net/graph"
-	"pupil/internal/task/boxes"
+	"pupil/internal/task/detector"
 	"pupil/internal/task/patches"
 	"pupil/internal/task/scene"
 )
@@ -44,8 +44,8 @@ func needsKinds(j *setup.Job) bool {
 
 // checkAnswers refuses a job whose answers would not fit in a worker's memory.
 func checkAnswers(j *setup.Job) error {
-	if j.Spec.Teacher.Head.Detect && j.Data.Count() > boxes.MostImages {
-		return fmt.Errorf("teacher.head.detect: dataset.train has %d images, and the limit is %d; use fewer", j.Data.Count(), boxes.MostImages)
+	if j.Spec.Teacher.Head.Detect && j.Data.Count() > detector.MostImages {
+		return fmt.Errorf("teacher.head.detect: dataset.train has %d images, and the limit is %d; use fewer", j.Data.Count(), detector.MostImages)
 	}
 	names, places := answerShape(j)
 	if bytes := 4 * float64(j.Data.Count()) * float64(places*len(names)); places > 1 && bytes > scene.MaxAnswers {

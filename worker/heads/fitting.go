@@ -14,7 +14,6 @@ import (
 	"pupil/internal/model"
 	"pupil/internal/net/novelty"
 	"pupil/internal/task"
-	"pupil/internal/task/classes"
 )
 
 // FitConfig says how a head is fitted to labelled images.
@@ -48,9 +47,9 @@ type Judged struct {
 	// For classes:
 	Loss      float64 // of all images, in nat, with the penalty
 	Converged bool
-	C         float64         // inverse strength of the penalty
-	From      string          // HeldFromImages or HeldFromRun; "": no images are held out
-	Guesses   []classes.Guess // for Held, by a head that was fitted without them
+	C         float64       // inverse strength of the penalty
+	From      string        // HeldFromImages or HeldFromRun; "": no images are held out
+	Guesses   []model.Guess // for Held, by a head that was fitted without them
 
 	Score task.Score // on Held: for classes that of the Guesses, and otherwise by cross-validation
 

@@ -13,7 +13,6 @@ import (
 	"pupil/internal/base/system"
 	"pupil/internal/data/target"
 	"pupil/internal/model"
-	"pupil/internal/task/boxes"
 	"pupil/internal/task/detector"
 	"pupil/internal/task/prelabel"
 )
@@ -34,13 +33,13 @@ type fit struct {
 	network *network
 	guesser prelabel.Guesser // nil: neither the classes' names nor the annotations give a model
 	ballot  *ballot          // reclassifies the guesser's boxes; nil: their classes are final
-	found   map[album.Sum][]boxes.Found
+	found   map[album.Sum][]prelabel.Found
 }
 
 // refit fits a guesser to the folder. It prompts the detector with the classes' names, unless the annotations show that the names fail; then it fits the
 // teacher's features to the annotated boxes. A network's error is stored in that network's field failure.
 func (a *Assistant) refit(ctx context.Context, folder Folder, edits int) *fit {
-	f := &fit{edits: edits, classes: folder.Classes, found: map[album.Sum][]boxes.Found{}}
+	f := &fit{edits: edits, classes: folder.Classes, found: map[album.Sum][]prelabel.Found{}}
 	if len(folder.Classes) == 0 || !slices.ContainsFunc(folder.Images, func(m Image) bool { return m.Boxes == nil }) {
 		return f
 	}
@@ -133,7 +132,7 @@ func (a *Assistant) needsWords(ctx context.Context, words prelabel.Words, folder
 			seen = append(seen, m)
 		}
 	}
-	var found [][]boxes.Found
+	var found [][]prelabel.Found
 	for _, m := range subset.Spread(seen, most) {
 		values, err := a.detector.values(ctx, m)
 		if err != nil {

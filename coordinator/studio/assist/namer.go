@@ -14,8 +14,8 @@ import (
 	"pupil/internal/kernel/transformer"
 	"pupil/internal/learn/feature"
 	"pupil/internal/model"
-	"pupil/internal/task/boxes"
 	"pupil/internal/task/detector"
+	"pupil/internal/task/prelabel"
 )
 
 // namer is the image-text model that settles the classes of the detector's boxes, as the second teacher of a job does.
@@ -110,7 +110,7 @@ func (b *ballot) add(ctx context.Context, m Image, values []float32) (err error)
 }
 
 // count gives the images their candidates, with the classes that all boxes so far agree on.
-func (b *ballot) count(ctx context.Context, into map[album.Sum][]boxes.Found) error {
+func (b *ballot) count(ctx context.Context, into map[album.Sum][]prelabel.Found) error {
 	found, err := b.heap.Poll(ctx, b.logits)
 	for i := range found {
 		into[b.sums[i]] = found[i]

@@ -9,6 +9,12 @@ import (
 	"pupil/internal/task/scene"
 )
 
+// A job stores the teacher's boxes, its answers, in the rows that package boxes defines.
+const (
+	RowWidth   = boxes.RowWidth
+	MostImages = boxes.MostImages
+)
+
 // Task returns the task of a Head's predictions, which is boxes.
 func (*Head) Task() task.Task { return boxes.Task{} }
 

@@ -30,12 +30,15 @@ type Example struct {
 	Boxes  []target.Box
 }
 
+// Found is a box with a guesser's own score.
+type Found = boxes.Found
+
 // Guesser finds objects in what its network has computed.
 type Guesser interface {
 	// Find returns an image's candidates, the best first.
-	Find(values []float32) []boxes.Found
+	Find(values []float32) []Found
 	// Judge returns the guesses for all images, given their candidates.
-	Judge(found [][]boxes.Found) []Guess
+	Judge(found [][]Found) []Guess
 }
 
 // Guess is what is proposed for an image.
@@ -46,7 +49,7 @@ type Guess struct {
 }
 
 // guessOf takes boxes whose scores are certainties, which are a half at the threshold.
-func guessOf(found []boxes.Found, classes []string) Guess {
+func guessOf(found []Found, classes []string) Guess {
 	if len(found) == 0 {
 		return Guess{Doubt: 0.5} // the image may be empty, or show something new
 	}
@@ -64,13 +67,13 @@ func guessOf(found []boxes.Found, classes []string) Guess {
 // Prediction returns the guess as a student of some classes would give it, so that the two can be scored alike.
 func (g Guess) Prediction(classes []string) task.Prediction {
 	const side = 1000 // overlaps do not depend on the image's size
-	var ranked []boxes.Found
+	var ranked []Found
 	for _, b := range slices.Concat(g.Boxes, g.Faint) {
 		if class := slices.Index(classes, b.Class); class >= 0 {
-			ranked = append(ranked, boxes.Found{Class: class, Score: b.Score, Box: b.Box})
+			ranked = append(ranked, Found{Class: class, Score: b.Score, Box: b.Box})
 		}
 	}
-	slices.SortStableFunc(ranked, func(a, b boxes.Found) int { return cmp.Compare(b.Score, a.Score) })
+	slices.SortStableFunc(ranked, func(a, b Found) int { return cmp.Compare(b.Score, a.Score) })
 	return boxes.NewPrediction(ranked, classes, side, side, boxes.Sure)
 }
 

@@ -10,7 +10,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/evaluate/verdict"
 	"pupil/internal/job/wire"
-	"pupil/internal/task/classes"
+	"pupil/internal/model"
 )
 
 // Answers are what the first network's classifier says of the test images. The page opens with them.
@@ -24,7 +24,7 @@ type Answers struct {
 // Answer is the first guess for an image.
 type Answer struct {
 	Name, Class string
-	Guess       classes.Guess
+	Guess       model.Guess
 	Thumbnail   []byte // JPEG, of the Mistakes; nil: there is none
 }
 

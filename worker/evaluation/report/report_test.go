@@ -12,7 +12,6 @@ import (
 	"pupil/internal/model"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/nn"
-	"pupil/internal/task/classes"
 	"pupil/worker/evaluation/measure"
 	"pupil/worker/evaluation/report"
 )
@@ -124,7 +123,7 @@ func TestAnswersComeFirst(t *testing.T) {
 	r := compared(t)
 	r.Answers = &report.Answers{Findings: []string{"It <overfits>."}}
 	for i, a := range [][2]string{{"x", "x"}, {"x", "x"}, {"x", "other"}, {"<b>", "x"}, {"z", "z"}} {
-		r.Answers.All = append(r.Answers.All, report.Answer{Name: fmt.Sprint(i, ".png"), Class: a[0], Guess: classes.Guess{Class: a[1], Probability: 0.5 + 0.1*float64(i)}})
+		r.Answers.All = append(r.Answers.All, report.Answer{Name: fmt.Sprint(i, ".png"), Class: a[0], Guess: model.Guess{Class: a[1], Probability: 0.5 + 0.1*float64(i)}})
 	}
 	r.Answers.Mistakes()[0].Thumbnail = []byte("JPEG")
 	rest := page(t, r)
@@ -145,7 +144,7 @@ func TestManyClasses(t *testing.T) {
 	r.Networks, r.Answers = r.Networks[:1], &report.Answers{}
 	r.Networks[0].Measures.Robustness = nil
 	for i := range 50 {
-		r.Answers.All = append(r.Answers.All, report.Answer{Class: fmt.Sprint(i), Guess: classes.Guess{Class: "0"}})
+		r.Answers.All = append(r.Answers.All, report.Answer{Class: fmt.Sprint(i), Guess: model.Guess{Class: "0"}})
 	}
 	if text := page(t, r); strings.Contains(text, "Confusion matrix") || strings.Contains(text, "rotation,") || !strings.Contains(text, "24 of 49, the most") {
 		t.Error(text)
