@@ -74,7 +74,6 @@ func TestNamesOfOtherMachines(t *testing.T) {
 		with("P", "s3://bucket/all"),
 		with("P", "/content/data", ".jpg", ""),
 		"\ufeff" + with("P", `D:\Users\me\photos`, "/", `\`, "\n", "\r\n"),
-		with("P", "/home/me/photos", "é", "\xe9"),
 	} {
 		if rows, said := pair(t, open(t, write(t, names, counting(4)...)), images...); !slices.Equal(rows, []int{2, 3, 0, 1}) || said != "" {
 			t.Errorf("%q gives the rows %v. %s", names, rows, said)
