@@ -190,7 +190,7 @@ func TestKinds(t *testing.T) {
 	}
 	for _, p := range n.Params() {
 		if k, ok := want[p.Name]; ok && k != p.Kind {
-			t.Errorf("%s is a %s, want %s", p.Name, p.Kind, k)
+			t.Errorf("%s is of kind %d, want %d", p.Name, p.Kind, k)
 		}
 		delete(want, p.Name)
 	}
