@@ -2,13 +2,13 @@ package model_test
 
 import (
 	"errors"
-	"fmt"
 	"math"
 	"slices"
 	"strings"
 	"testing"
 
 	"pupil/internal/model"
+	"pupil/internal/task/classes"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testdisk"
 	"pupil/internal/tools/teststudent"
@@ -34,8 +34,8 @@ func TestHeadIsTheProbe(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	classes := []string{"child", "adult", "old"}
-	h, f := headOf(t, m, classes)
+	names := []string{"child", "adult", "old"}
+	h, f := headOf(t, m, names)
 	p, err := model.FitProbe(f, model.DefaultProbeConfig(), 1)
 	if err != nil {
 		t.Fatal(err)
@@ -54,11 +54,11 @@ func TestHeadIsTheProbe(t *testing.T) {
 		if math.Abs(sum-1) > 1e-12 {
 			t.Fatalf("probabilities %v", probabilities)
 		}
-		top := model.Top(h.Classes, probabilities, 2)
+		top := classes.Top(h.Classes, probabilities, 2)
 		if len(top) != 2 || top[0].Probability < top[1].Probability {
 			t.Fatalf("top %v", top)
 		}
-		if top[0].Class == classes[label] {
+		if top[0].Class == names[label] {
 			right++
 		}
 	}
@@ -72,7 +72,7 @@ func TestHeadIsTheProbe(t *testing.T) {
 		t.Fatal(err)
 	}
 	got, err := model.LoadHead(t.Context(), b, "h", m)
-	if err != nil || !slices.Equal(got.Weights, h.Weights) || !slices.Equal(got.Bias, h.Bias) || !slices.Equal(got.Classes, classes) {
+	if err != nil || !slices.Equal(got.Weights, h.Weights) || !slices.Equal(got.Bias, h.Bias) || !slices.Equal(got.Classes, names) {
 		t.Errorf("loaded %+v, %v", got, err)
 	}
 	other := teststudent.Small(t, "resnet10_cifar", 1)
@@ -155,7 +155,7 @@ func TestClassifier(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := c.Probabilities(nil, []float32{0, 0, float32(math.Log(2)), 0, 0, 0, 0})
-	if top := model.Top(c.Classes, p, 9); len(top) != 7 || top[0].Class != "c" || math.Abs(top[0].Probability-0.25) > 1e-7 ||
+	if top := classes.Top(c.Classes, p, 9); len(top) != 7 || top[0].Class != "c" || math.Abs(top[0].Probability-0.25) > 1e-7 ||
 		top[1].Class != "a" {
 		t.Errorf("top %v", top)
 	}
@@ -223,15 +223,10 @@ func FuzzDecodeHead(f *testing.F) {
 			return
 		}
 		p := h.Probabilities(make([]float32, h.Width))
-		if len(model.Top(h.Classes, p, 1)) != 1 {
+		if len(classes.Top(h.Classes, p, 1)) != 1 {
 			t.Error("a head without an answer")
 		}
 	})
-}
-
-func ExampleTop() {
-	fmt.Println(model.Top([]string{"cat", "dog", "fish"}, []float64{0.2, 0.7, 0.1}, 2))
-	// Output: [{dog 0.7} {cat 0.2}]
 }
 
 func TestFaultsInSavingAHead(t *testing.T) {

@@ -83,7 +83,7 @@ func fromTars(ctx context.Context, t tree, tars []string, o Options) (_ *Source,
 		return nil, errors.New(strings.Join(append([]string{"there are no images in the tar files"}, Unread(s.Others)...), "; "))
 	}
 	several := len(tars) > 1 // then names need only be unique in one tar file
-	names, paths, labels := make([]string, len(records)), make([]string, len(records)), make([]int, len(records))
+	names, labels := make([]string, len(records)), make([]int, len(records))
 	if slices.ContainsFunc(records, func(r record) bool { return r.classed }) {
 		for i, r := range records {
 			class, err := charset.Decode([]byte(r.class), o.Columns.Encoding)
@@ -95,7 +95,7 @@ func fromTars(ctx context.Context, t tree, tars []string, o Options) (_ *Source,
 		names = s.escaped(names)
 		s.Classes, err = classify(records, labels, classes)
 	} else {
-		paths = recordPaths(records)
+		paths := recordPaths(records)
 		if several && classesAreTars(tars, paths) {
 			several = false
 			for i, r := range records {

@@ -20,27 +20,26 @@ import (
 // Two artefacts count against Pupil where the link is the limit. The ring's timers are not slowed, so resends add up to three quarters to its
 // traffic. And a worker's lanes run in turn, so only the last one's backward pass hides any of it.
 type emulation struct {
-	cores   int // of each machine
-	threads int // of each worker
-	latency time.Duration
-	period  time.Duration // of the CPU quotas
+	cores int // of each machine, all of which its worker uses
 
 	network     *netns.Network
 	coordinator *netns.Host // never slowed
 	machines    []machine
 }
 
+// quotaPeriod is long, because in slices of a millisecond workers evict each other from the caches before they can use them. That costs a fifth more CPU time.
+const quotaPeriod = 100 * time.Millisecond
+
 type machine struct {
 	*netns.Host
-	cpu  cgroup
-	line *netns.DelayLine // nil without latency
+	cpu cgroup
 }
 
-func newEmulation(machines, cores int, latency time.Duration) (_ *emulation, err error) {
+func newEmulation(machines, cores int) (_ *emulation, err error) {
 	if os.Geteuid() != 0 {
 		return nil, errors.New("network namespaces and cgroups need root")
 	}
-	e := &emulation{cores: cores, threads: 1, latency: latency, period: 10 * time.Millisecond, machines: make([]machine, machines)}
+	e := &emulation{cores: cores, machines: make([]machine, machines)}
 	if e.network, err = netns.Open("pupil-scale-"); err != nil {
 		return nil, err
 	}
@@ -50,9 +49,6 @@ func newEmulation(machines, cores int, latency time.Duration) (_ *emulation, err
 		if m.Host, err = e.network.Host(); err == nil {
 			m.cpu, err = newCgroup(m.Name)
 		}
-		if err == nil && latency > 0 {
-			m.line, err = m.DelayLine()
-		}
 	}
 	if err != nil {
 		e.close()
@@ -61,16 +57,9 @@ func newEmulation(machines, cores int, latency time.Duration) (_ *emulation, err
 	return e, nil
 }
 
-// likeThisMachine makes each worker use all cores. Its quota then comes in long slices: in those of a millisecond, workers evict each other from the caches
-// before they can use them, which costs a fifth more CPU time or worse.
-func (e *emulation) likeThisMachine() { e.threads, e.period = e.cores, 100*time.Millisecond }
-
 // close deletes the machines. Their processes must have ended.
 func (e *emulation) close() {
 	for _, m := range e.machines {
-		if m.line != nil {
-			m.line.Close()
-		}
 		_ = os.Remove(m.cpu.folder) // it may not have been made
 	}
 	e.network.Close()
@@ -78,7 +67,7 @@ func (e *emulation) close() {
 
 // share is the cores, or the part of one, that each of some workers gets. The rest is for the coordinator and the kernel.
 func (e *emulation) share(workers int) float64 {
-	return 0.8 * min(float64(e.threads), float64(system.Cores())/float64(workers))
+	return 0.8 * min(float64(e.cores), float64(system.Cores())/float64(workers))
 }
 
 func (e *emulation) slowdown(workers int) float64 { return float64(e.cores) / e.share(workers) }
@@ -91,20 +80,14 @@ func (e *emulation) slowed(workers int, d time.Duration) time.Duration {
 func (e *emulation) reset(workers int) error {
 	return inParallel(workers, func(i int) error {
 		m := e.machines[i]
-		if m.line != nil {
-			m.line.Set(0)
-		}
-		return errors.Join(m.cpu.limit(0, e.period), m.Limit(tokenBucket(100e9)...), m.SetMinRTO(e.slowed(workers, 200*time.Millisecond)))
+		return errors.Join(m.cpu.limit(0, quotaPeriod), m.Limit(tokenBucket(100e9)...), m.SetMinRTO(e.slowed(workers, 200*time.Millisecond)))
 	})
 }
 
-// slow applies the quotas, the latency and a rate in Mbit/s.
+// slow applies the quotas and a rate in Mbit/s.
 func (e *emulation) slow(workers, link int) error {
 	for _, m := range e.machines[:workers] {
-		if m.line != nil {
-			m.line.Set(e.slowed(workers, e.latency))
-		}
-		if err := m.cpu.limit(e.share(workers), e.period); err != nil {
+		if err := m.cpu.limit(e.share(workers), quotaPeriod); err != nil {
 			return err
 		}
 	}
@@ -158,8 +141,6 @@ func (g cgroup) write(file string, value any) error {
 func (g cgroup) command(argv []string) []string {
 	return append([]string{"sh", "-c", `echo $$ >"$0" && exec "$@"`, filepath.Join(g.folder, "cgroup.procs")}, argv...)
 }
-
-func (g cgroup) add(pid int) error { return g.write("cgroup.procs", pid) }
 
 // limit allows the group a share of one core; 0 lifts the limit. A throttled process waits for the next period, which is lengthened
 // if the quota would fall below Linux's least of 1 ms.

@@ -43,7 +43,7 @@ func (e *emulation) start(ctx context.Context, below, program string, workers in
 		return r, err
 	}
 	for i, m := range e.machines[:workers] {
-		p, err := r.launch(m.cpu.command(m.Command([]string{program, "join", "--threads", fmt.Sprint(e.threads), "--id", fmt.Sprint("worker-", i)})))
+		p, err := r.launch(m.cpu.command(m.Command([]string{program, "join", "--threads", fmt.Sprint(e.cores), "--id", fmt.Sprint("worker-", i)})))
 		if err != nil {
 			return r, err
 		}

@@ -126,12 +126,11 @@ func (b *stepTrace) measure(ctx context.Context, file string, workers int, sets 
 	if err := errors.Join(err, os.RemoveAll(folder), os.MkdirAll(folder, 0o755)); err != nil {
 		return t, err
 	}
-	e, err := newEmulation(workers, system.Cores(), 0)
+	e, err := newEmulation(workers, system.Cores())
 	if err != nil {
 		return t, err
 	}
 	defer e.close()
-	e.likeThisMachine()
 	if err := e.reset(workers); err != nil {
 		return t, err
 	}

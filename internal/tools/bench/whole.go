@@ -146,12 +146,11 @@ func (b *wholeJob) train(ctx context.Context, folder string, f recipe.Forecast) 
 		return t, err
 	}
 	defer os.RemoveAll(filepath.Join(folder, "cluster"))
-	e, err := newEmulation(workers+1, system.Cores(), 0) // the last machine is the client's
+	e, err := newEmulation(workers+1, system.Cores()) // the last machine is the client's
 	if err != nil {
 		return t, err
 	}
 	defer e.close()
-	e.likeThisMachine()
 	listen := e.coordinator.Address + ":7070"
 	c, err := newCluster(ctx, filepath.Join(folder, "cluster"), listen)
 	if err != nil {
@@ -167,7 +166,7 @@ func (b *wholeJob) train(ctx context.Context, folder string, f recipe.Forecast) 
 	}
 	client, slowdown := e.machines[workers], e.slowdown(workers)
 	link := tokenBucket(1e6 * float64(b.link) / slowdown)
-	if err := errors.Join(e.slow(workers, b.link), e.coordinator.Limit(link...), client.Limit(link...), client.cpu.limit(e.share(workers), e.period)); err != nil {
+	if err := errors.Join(e.slow(workers, b.link), e.coordinator.Limit(link...), client.Limit(link...), client.cpu.limit(e.share(workers), quotaPeriod)); err != nil {
 		return t, err
 	}
 	var out bytes.Buffer
@@ -206,7 +205,7 @@ func (b *wholeJob) startWorkers(c *ownCluster, e *emulation, workers int) (all [
 		for _, file := range models {
 			err = errors.Join(err, os.Link(file, filepath.Join(home, "blocks", filepath.Base(file))))
 		}
-		p, other := m.join(c, e.threads, home)
+		p, other := m.join(c, e.cores, home)
 		if err := errors.Join(err, other); err != nil {
 			return nil, err
 		}
@@ -225,7 +224,7 @@ func (m machine) join(c *ownCluster, threads int, home string) (*os.Process, err
 // fetchModels plans the job with a worker that then leaves, and returns the files of that worker's models. The cluster keeps none of its features.
 func (b *wholeJob) fetchModels(c *ownCluster, e *emulation) ([]string, error) {
 	home := filepath.Join(filepath.Dir(c.data), "rehearsal")
-	worker, err := e.machines[0].join(c, e.threads, home)
+	worker, err := e.machines[0].join(c, e.cores, home)
 	if err == nil {
 		err = c.awaitWorkers(1)
 	}
