@@ -1,6 +1,9 @@
 package teach
 
 import (
+	"cmp"
+
+	"pupil/internal/job"
 	"pupil/internal/job/setup"
 	"pupil/internal/model"
 )
@@ -14,7 +17,7 @@ func Teacher(j *setup.Job) (*model.Model, error) {
 	if err != nil {
 		return nil, err
 	}
-	head := j.Spec.Teacher.Head
+	head := cmp.Or(j.Spec.Teacher, new(job.Teacher)).Head
 	return m, m.Teach(model.Teaching{
 		Digest: j.TeacherDigest, Source: j.TeacherSource, Pack: j.PackTeacher,
 		Rescale: head.Rescale, Native: head.Native, Crowds: head.Crowds, Words: func() (model.Words, error) { return wordsOf(j) },

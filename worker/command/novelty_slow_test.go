@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -63,7 +64,7 @@ func TestExportsComeBack(t *testing.T) {
 	for name, flags := range map[string][]string{"a.safetensors": {"--fold"}, "a.tflite": {"--for", "tflite"}} {
 		file := filepath.Join(t.TempDir(), name)
 		exportOf(t, append([]string{shoes, "--out", file}, flags...)...)
-		if _, _, err := perform(classifyCommand(), static(t), file, "-"); err == nil || !strings.Contains(err.Error(), "; give the ") {
+		if _, _, err := perform(classifyCommand(), static(t), file, "-"); err == nil || !regexp.MustCompile(`give .* folder`).MatchString(err.Error()) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

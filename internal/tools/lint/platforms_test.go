@@ -26,8 +26,8 @@ func TestPlatforms(t *testing.T) {
 				ParseFile: parseWithoutFonts,
 				Env:       append(append(os.Environ(), "CGO_ENABLED=0"), platform...),
 			}, "./deploy/pupil", "./deploy/launcher", "./coordinator", "./worker")
-			if err != nil || len(programs) != 3 {
-				t.Fatalf("loaded %d of 3 programs: %v", len(programs), err)
+			if err != nil || len(programs) != 4 {
+				t.Fatalf("loaded %d of 4 programs: %v", len(programs), err)
 			}
 			packages.Visit(programs, nil, func(p *packages.Package) {
 				for _, err := range p.Errors {
