@@ -42,7 +42,7 @@ func cacheCommand() *cobra.Command {
 			"the temporary files of killed commands. Without a FOLDER it searches the current one, five levels deep.\n\n" +
 			"--free deletes what no process is using; Pupil computes it again when needed. It never deletes models, datasets,\n" +
 			"checkpoints or students.",
-		Example: "  coordinator cache\n" +
+		Example: "  pupil cache\n" +
 			"  pupil cache --free\n" +
 			"  pupil cache runs/ --free --only stored --older-than 720h",
 		Args: cobra.ArbitraryArgs,

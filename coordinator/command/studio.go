@@ -34,7 +34,7 @@ func studioCommand() *cobra.Command {
 			"Press Ctrl-C to quit. Training in progress is saved, and resumes the next time.\n\n" +
 			"With --cluster, training runs on a cluster instead. This requires a token that may submit jobs. The images are\n" +
 			"uploaded through the coordinator, and deleted when training ends.",
-		Example: "  coordinator studio\n  pupil studio flowers\n" +
+		Example: "  pupil studio\n  pupil studio flowers\n" +
 			"  pupil studio flowers --cluster",
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
