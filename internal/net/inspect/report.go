@@ -49,7 +49,7 @@ type Change struct {
 
 // program is what a worker takes without a network, and slack the memory besides what is in use, in percent: see garbage in worker/command/join.go.
 const (
-	program = 70 << 20
+	program = 80 << 20
 	slack   = 20
 )
 

@@ -137,7 +137,7 @@ func TestBoxesFromONNX(t *testing.T) {
 func TestBoxesFromWords(t *testing.T) {
 	t.Parallel()
 	programs, folder := testcluster.Build(t), t.TempDir()
-	teacher := testmodel.Reader(t, "owlv2", filepath.Join(testcluster.Root(), "internal", "models", "tokenizer", "testdata", "clip"))
+	teacher := testmodel.Reader(t, "owlv2", filepath.Join(testcluster.Root(), "internal", "zoo", "tokenizer", "testdata", "clip"))
 	writeShapes(t, folder, "boxes", 3, 72)
 	flags := " --minutes 0.1 --start-from none --teacher " + teacher
 	expect(t, string(runIn(t, folder, programs.Coordinator, "init many named --task boxes --classes disc"+flags)),
