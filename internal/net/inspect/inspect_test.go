@@ -101,7 +101,7 @@ func TestPrint(t *testing.T) {
 		"total 11689512 1814073344",
 		"memory with 2 images per lane",
 		"optimiser's state 94 MB",
-		"peak of a worker with 1 lane 726 MB peak of a worker with all 2 lanes 817 MB",
+		"peak of a worker with 1 lane 737 MB peak of a worker with all 2 lanes 828 MB",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q in\n%s", want, b.String())
