@@ -264,11 +264,7 @@ MEASURE   := $(GO) run ./internal/tools/bench
 
 .PHONY: bench
 bench: ## compare training steps with PyTorch's (installs PyTorch)
-ifneq ($(BENCH),.) # deprecated: make bench BENCH=REGEXP
-	@$(MAKE) --no-print-directory bench-kernels
-else
 	@$(MAKE) --no-print-directory bench-torch ARGS="--limit 20s --only 'step|160.mobilenet'"
-endif
 
 .PHONY: bench-kernels
 bench-kernels: $(BENCHSTAT) ## compare the assembly kernels with plain Go (BENCH='Conv/3x3' selects some)

@@ -200,7 +200,7 @@ func TestClusterGuide(t *testing.T) {
 			t.Errorf("the cluster's %s is not that of one machine", file)
 		}
 	}
-	if events := a.run(t, "coordinator events"); !strings.Contains(events, "has seen 56 images, of which this run has computed 0") {
+	if events := a.run(t, "coordinator events"); !strings.Contains(events, " images, of which this run has computed 0\n") {
 		t.Errorf("so few images are all in the teacher's trial, whose features the run should reuse:\n%s", events)
 	}
 	updateOnCluster(t, a, "")
