@@ -146,6 +146,7 @@ func (f *jobFlags) addImages(flags *pflag.FlagSet) {
 		"by commas (in addition to those that the labelled images show to matter; docs/views.md)")
 	config.BestFlag(flags, &c.Best, "also leave FOLDER/best: the most accurate model within --max-ms and --max-mb, or else the cheapest within a\n"+
 		"point of the most accurate")
+	config.AddMinRecall(flags, &c.MinRecall, "that of the student that the job goes on from")
 	flags.StringVar(&c.WorkerBinary, "worker-binary", "", "path of the worker executable (default: worker, in the same folder as this program)")
 }
 

@@ -71,7 +71,7 @@ func printSummary(w io.Writer, s *evaluate.Summary, file string, set []string) e
 		if s.Neighbours != nil {
 			text += "\n" + s.Neighbours.Text()
 		}
-		text += "\n" + sideBySide(s) + s.Sites.Text() + s.Fidelity.Text() + s.Comparison.Text() + strings.TrimSuffix(choiceText(s), "\n")
+		text += "\n" + sideBySide(s) + operatingPoints(s) + s.Sites.Text() + s.Fidelity.Text() + s.Comparison.Text() + strings.TrimSuffix(choiceText(s), "\n")
 	} else if s.Neighbours != nil || s.Fidelity != nil {
 		text += extractorSummary(s)
 	} else if s.Score != nil {
@@ -139,6 +139,9 @@ func sideBySide(s *evaluate.Summary) (text string) {
 	}
 	if b := c.SideMean(); b != nil {
 		text += fmt.Sprintf("  %.0f%% ± %.0f as a mean over classes", 100**b.Mean, math.Ceil(100*b.Margin))
+	}
+	if c.AUC != nil {
+		text += fmt.Sprintf("  AUC %.3f", *c.AUC)
 	}
 	if c.Range != nil {
 		text += "  " + c.Range.Text()

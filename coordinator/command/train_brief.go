@@ -54,7 +54,7 @@ func briefSummary(s *evaluate.Summary, log string) string {
 		return "\n" + details + "The student is in " + s.Student + "\n"
 	}
 
-	text := "\n" + briefScores(s) + s.Sites.Text() + s.Fidelity.Text() + s.Comparison.Text() + choiceText(s)
+	text := "\n" + briefScores(s) + operatingPoints(s) + s.Sites.Text() + s.Fidelity.Text() + s.Comparison.Text() + choiceText(s)
 	caveats := v.Caveats
 	if v.State == wire.StateFailed {
 		caveats = v.Brief
@@ -80,6 +80,18 @@ func delivered(s *evaluate.Summary) string {
 		return s.Choice.Folder
 	}
 	return s.Student
+}
+
+// operatingPoints is the paragraph about the recalls that the run's model has, if any.
+func operatingPoints(s *evaluate.Summary) string {
+	if s.Points == nil {
+		return ""
+	}
+	text := "\nThose figures are without --min-recall. The model answers with it:\n"
+	for _, p := range s.Points {
+		text += "  " + p.Text() + "\n"
+	}
+	return text
 }
 
 // choiceText is the paragraph about the models to choose from, if the run has one.
@@ -123,6 +135,9 @@ func briefScores(s *evaluate.Summary) (text string) {
 	}
 	if b := c.SideMean(); b != nil {
 		parts = append(parts, fmt.Sprintf("%.0f%% as a mean over classes", 100**b.Mean))
+	}
+	if c.AUC != nil {
+		parts = append(parts, fmt.Sprintf("AUC %.3f", *c.AUC))
 	}
 	if c.Range != nil {
 		parts = append(parts, c.Range.Text())

@@ -21,6 +21,7 @@ import (
 	"pupil/internal/data/source"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
+	"pupil/internal/learn/confidence"
 	"pupil/internal/learn/facecrop"
 	"pupil/internal/ops/phases"
 	"pupil/internal/task"
@@ -64,6 +65,9 @@ type Config struct {
 
 	// Best is the job's evaluate.best, whose model the two limits also bound. An update keeps that of the old student, with its limits.
 	Best string `json:",omitempty"`
+
+	// MinRecall is the job's evaluate.min_recall; nil: that of the student that the job goes on from, if any.
+	MinRecall confidence.Recalls `json:",omitzero"`
 
 	keptMilliseconds, keptMegabytes float64 // an old student's limits, if only the Best model can still exceed them
 

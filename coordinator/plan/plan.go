@@ -75,6 +75,7 @@ func (p planner) plan(ctx context.Context) (_ *Result, err error) {
 	run(phases.Packing, func() { d.split, err = packer.split(ctx, d.withLikelyTeacher()) })
 	run(phases.Choosing,
 		func() { err = usage.Mark(p.checkLearnable(d)) },
+		func() { err = usage.Mark(checkRecalls(ctx, d)) },
 		func() { d.student, err = p.chooseStudent(ctx, d) },
 		func() { d.views, err = p.chooseViews(ctx, d) },
 		func() { d.student, err = p.limitDetector(d) },
@@ -149,7 +150,7 @@ func (d draft) requirements() recipe.Requirements {
 	w, s, t, own := d.asked, d.split, d.teacher, d.student
 	w.Task, w.Faces, w.Replaces, w.Pictures = d.survey.task, d.survey.faces, d.survey.replaces, d.pictures()
 	w.Train, w.Validation, w.Test, w.Spare, w.Partial, w.Drawn, w.Sealed = s.train.place, s.validation.place, s.test.place, s.spare.place, s.partial, s.drawn, s.sealed
-	w.Sites, w.Adapts, w.Assisted = s.siteList(), s.adapts(), d.survey.assisted
+	w.Sites, w.Adapts, w.Assisted, w.MinRecall = s.siteList(), s.adapts(), d.survey.assisted, d.survey.recalls.String()
 	w.Start, w.Small, w.MaxSize, w.Integer, w.Budgeted, w.Knows, w.Gentle = own.start, own.small, own.maxSize, own.integer, own.budgeted, own.knows, own.gentle
 	w.Teacher, w.Int8, w.Change, w.Second, w.SecondInt8 = t.model, t.int8, t.change, t.second.model, t.second.int8
 	w.Head, w.Expert, w.Weak, w.Distils, w.Detects = t.head, t.expert, t.weak, t.distils, t.detects

@@ -212,7 +212,7 @@ func holdOut(ctx context.Context, d draft) (c selection, err error) {
 	switch {
 	case s.holdOut < 0:
 	case s.autoSplit && (s.holdOut > 0 || !labelsAreScarce(d)):
-		c.train, c.held = c.train.HoldOut(s.inspection, cmp.Or(s.holdOut, partition.Share(c.train)))
+		c.train, c.held = c.train.HoldOut(s.inspection, cmp.Or(s.holdOut, max(partition.Share(c.train), shareForRecalls(c.train, s.recalls))))
 		c.holdOutFamiliar(s)
 	case len(c.train.Classes) == 0 && len(c.train.Images) > 0 && !s.ownSplit && (s.replaces || d.requirements().Extractor()):
 		c.train, c.held, err = s.holdOutQueries(ctx)
@@ -234,6 +234,9 @@ func holdOut(ctx context.Context, d draft) (c selection, err error) {
 // labelsAreScarce reports whether each label is worth more to the student than to its measurement.
 func labelsAreScarce(d draft) bool {
 	s := d.survey
+	if len(s.recalls) > 0 { // Nothing else could set their thresholds.
+		return false
+	}
 	if least := s.traits().LeastToHoldOut; least > 0 {
 		return len(s.labelled.Images) < least
 	}

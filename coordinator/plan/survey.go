@@ -16,6 +16,7 @@ import (
 	"pupil/internal/data/partition"
 	"pupil/internal/data/site"
 	"pupil/internal/data/splitname"
+	"pupil/internal/learn/confidence"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
 )
@@ -48,6 +49,8 @@ type survey struct {
 	withheld         []string        // the sites whose images the teacher must not label; "" stands for home
 	toLabel          []string        // where some of those images lie
 	validation, test *dataset.Source // the user's own splits, or nil. A val split without a test split takes its place
+
+	recalls confidence.Recalls // that the student must reach
 
 	holdOut   float64 // as in Config
 	ownSplit  bool    // the user has held out images
@@ -127,6 +130,9 @@ func (p planner) takeSurvey(ctx context.Context) (*survey, error) {
 	if err == nil {
 		v.markLearned(ctx)
 		err = v.markAssisted(ctx)
+	}
+	if err == nil {
+		v.recalls, err = v.chooseRecalls(ctx)
 	}
 	return v.survey, err
 }

@@ -143,10 +143,8 @@ func (c *contest) cascadeConfidence(ctx context.Context, threshold float64) (*co
 	student := &model.Classifier{Classes: c.classes, Confidence: c.own}
 	var all []model.LabelledLogits
 	for _, p := range c.held {
-		x := model.LabelledLogits{Logits: student.RawLogits(nil, p.Logits), Truth: task.Truth{Class: c.classes[p.Label]}}
-		if p.Gap < threshold {
-			x.Passed = teacher.Logits(p.Result.Teacher.Pooled, nil)
-		}
+		x := model.LabelledLogits{Logits: student.RawLogits(nil, p.Logits), Truth: task.Truth{Class: c.classes[p.Label], Group: c.groups[p.Sum]}}
+		x.Teacher, x.Passed = teacher.Logits(p.Result.Teacher.Pooled, nil), p.Gap < threshold
 		all = append(all, x)
 	}
 	return student.FitConfidence(all)

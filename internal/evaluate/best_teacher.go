@@ -173,7 +173,10 @@ func (c *contest) finalHead(ctx context.Context) (*model.Head, error) {
 		}
 	}
 	h.Detector = novelty.Fit(l.Pick(subset.Spread(subset.All(len(l.Labels)), novelty.MostImages)).Values, nil, l.Width)
-	return h, c.calibrateHead(ctx, h, held)
+	if err = c.calibrateHead(ctx, h, c.grouped(held)); c.final.Refitted() || len(held.Labels) == 0 {
+		h.Confidence = h.Confidence.Inherited()
+	}
+	return h, err
 }
 
 // calibrateHead gives the final head the calibration that held-out images give the measured one. Without any, tags and numbers are cross-validated.

@@ -10,22 +10,28 @@ import (
 	"pupil/internal/model"
 )
 
-// offerConfidence stores a record, which may be nil, with the students that have none. One that is there may be from the user's own images, so it
+// offerConfidence stores a record, which may be nil, with a student that has none. One that is there may be from the user's own images, so it
 // only gains the priors that it lacks.
-func offerConfidence(ctx context.Context, r *confidence.Record, students ...*model.Model) error {
-	for _, m := range students {
-		present, err := m.OwnConfidence(ctx)
-		if err == nil && present == nil && r != nil {
-			err = m.SaveConfidence(ctx, r)
-		} else if err == nil && r != nil && r.Priors != nil && present.Priors == nil {
-			present.Priors = r.Unmeasured().Priors
-			err = m.SaveConfidence(ctx, present)
-		}
-		if err != nil {
-			return err
-		}
+func offerConfidence(ctx context.Context, r *confidence.Record, m *model.Model) error {
+	present, err := m.OwnConfidence(ctx)
+	switch {
+	case err != nil || r == nil:
+		return err
+	case present == nil:
+		return m.SaveConfidence(ctx, r)
+	case r.Priors != nil && present.Priors == nil:
+		present.Priors = r.Unmeasured().Priors
+		return m.SaveConfidence(ctx, present)
 	}
 	return nil
+}
+
+// offerBoth offers a record to the measured student, and to the final one, which may be the same.
+func offerBoth(ctx context.Context, r *confidence.Record, measured, final *model.Model) error {
+	if err := offerConfidence(ctx, r, measured); err != nil {
+		return err
+	}
+	return offerConfidence(ctx, r.Inherited(), final)
 }
 
 // calibrateClasses fits and stores the confidence of the student's own classifier, or of a head that was fitted now.
@@ -38,7 +44,7 @@ func (e *evaluation) calibrateClasses(ctx context.Context, m *model.Model, c *mo
 			return err
 		}
 	}
-	r, err := c.FitFeatures(test, e.classes)
+	r, err := c.FitFeatures(e.grouped(test), e.classes)
 	if r == nil {
 		return err
 	}

@@ -55,7 +55,7 @@ func (e *evaluation) conclude(ctx context.Context, m *model.Model, present *mode
 	}
 	if w.Images, w.ByClass = len(test.Labels), byClass; w.Images > 0 {
 		w.Accuracy, w.Margin, w.Guessing = &score.Value, score.Margin, new(mostFrequent(test.Labels))
-		w.Groups, w.Worst, f.Effect = score.Groups, verdict.Worst(recalls), score.Effect
+		w.Groups, w.Worst, w.AUC, f.Effect = score.Groups, verdict.Worst(recalls), e.auc(c, test), score.Effect
 		if n := e.plan.Teacher.Test; n > 0 && n < e.test.Count() && (e.untrained != nil || e.teacher != nil) {
 			w.PeerImages = n
 		}

@@ -17,6 +17,7 @@ import (
 	"pupil/internal/job/learned"
 	"pupil/internal/job/setup"
 	"pupil/internal/job/wire"
+	"pupil/internal/learn/confidence"
 	"pupil/internal/learn/featurecache"
 	"pupil/internal/model"
 	"pupil/internal/net/nn"
@@ -51,6 +52,9 @@ type Report struct {
 	Neighbours *wire.Neighbours `json:"neighbours,omitempty"` // only for a student that has a teacher and no logits
 	People     *wire.People     `json:"people,omitempty"`     // only for a student for faces whose test split names people
 	Fidelity   *wire.Fidelity   `json:"fidelity,omitempty"`   // only with student.replaces
+
+	// Points say what the recalls of evaluate.min_recall cost. All other figures are those without them.
+	Points []confidence.Point `json:"operating_points,omitempty"`
 
 	Sites task.Sites `json:"sites,omitempty"` // of a job with dataset.sites; all other figures are then from home
 
@@ -131,6 +135,9 @@ func (e *evaluation) measureAll(ctx context.Context, folder storage.Bucket) (*Re
 	}
 	if e.Run != nil && err == nil {
 		err = e.chooseBest(ctx, final, m, r)
+	}
+	if err == nil {
+		err = e.operate(ctx, final, r)
 	}
 	if err != nil {
 		return nil, err

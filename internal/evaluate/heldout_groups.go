@@ -83,6 +83,17 @@ func (e *evaluation) setFamiliarAside(ctx context.Context, sums, groups []string
 	return nil
 }
 
+// grouped gives the features of some held-out images their groups.
+func (e *evaluation) grouped(f model.Features) model.Features {
+	origins := make([]model.Origin, len(f.Sums))
+	for i, sum := range f.Sums {
+		origins[i] = f.Origin(i)
+		origins[i].Group = cmp.Or(e.groups[sum], origins[i].Group)
+	}
+	f.Origins = origins
+	return f
+}
+
 // numbered returns the numbers of those of some held-out images that the student has not learned.
 func (e *evaluation) numbered(sums []string) (numbers []int) {
 	for _, sum := range sums {

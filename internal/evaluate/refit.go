@@ -31,7 +31,7 @@ func (e *evaluation) learnedTest(ctx context.Context, m *model.Model) (bool, err
 func (e *evaluation) calibrateFinal(ctx context.Context, final, measured *model.Model) error {
 	record, err := measured.OwnConfidence(ctx)
 	if err == nil {
-		err = offerConfidence(ctx, record, final)
+		err = offerConfidence(ctx, record.Inherited(), final)
 	}
 	if err != nil {
 		return err

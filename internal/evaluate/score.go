@@ -102,11 +102,7 @@ func (e *evaluation) scorePooled(ctx context.Context, final, m *model.Model, r *
 	}
 	t, calibrated := p.Task().(task.Targeted)
 	if calibrated {
-		tested := c.Examples(test)
-		for i := range tested {
-			tested[i].Group = e.groups[test.Sums[i]]
-		}
-		examples, err := e.judge(ctx, t, tested, c.Examples(validation), &f)
+		examples, err := e.judge(ctx, t, c.Examples(e.grouped(test)), c.Examples(validation), &f)
 		if err == nil && (e.Run != nil || e.Mistakes != nil) {
 			c.Untempered, err = t.Calibrate(e.classes, examples)
 		}
@@ -193,7 +189,7 @@ func (e *evaluation) storeCalibration(ctx context.Context, final, measured *mode
 	if err := measured.SaveCalibration(ctx, c.Untempered); err != nil {
 		return err
 	}
-	record, err := c.FitExamples(c.Examples(test))
+	record, err := c.FitExamples(c.Examples(e.grouped(test)))
 	if err == nil {
 		err = offerConfidence(ctx, record, measured)
 	}

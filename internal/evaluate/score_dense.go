@@ -9,7 +9,6 @@ import (
 	"pupil/internal/data/images"
 	"pupil/internal/evaluate/verdict"
 	"pupil/internal/job"
-	"pupil/internal/learn/confidence"
 	"pupil/internal/model"
 	"pupil/internal/task"
 )
@@ -38,10 +37,10 @@ func (e *evaluation) scoreDense(ctx context.Context, final, m *model.Model, r *R
 	if err != nil {
 		return err
 	}
-	record := &confidence.Record{}
-	score, mistakes, err := e.score(ctx, p, e.heldOut(ctx, p, held), func(a model.Answer) error { return model.RecordAnswers(record, a.Prediction, a.Truth) })
+	recorder := model.NewRecorder(p.Task())
+	score, mistakes, err := e.score(ctx, p, e.heldOut(ctx, p, held), recorder.Add)
 	if err == nil && e.Run != nil && e.validation == nil && len(held) >= model.LeastImages {
-		err = offerConfidence(ctx, record, p.Model, final)
+		err = offerBoth(ctx, recorder.Record(), p.Model, final)
 	}
 	if err != nil {
 		return err
@@ -81,11 +80,11 @@ func (e *evaluation) validateDense(ctx context.Context, final *model.Model, p *m
 	if err := e.calibrateDense(ctx, final, p, results()); err != nil || e.Run == nil || len(numbers) < model.LeastImages {
 		return err
 	}
-	record := &confidence.Record{}
-	if _, err := p.Score(results(), func(a model.Answer) error { return model.RecordAnswers(record, a.Prediction, a.Truth) }); err != nil {
+	recorder := model.NewRecorder(p.Task())
+	if _, err := p.Score(results(), recorder.Add); err != nil {
 		return fmt.Errorf("dataset.validation: %w", err)
 	}
-	return offerConfidence(ctx, record, p.Model, final)
+	return offerBoth(ctx, recorder.Record(), p.Model, final)
 }
 
 // agreeDense calibrates and scores a student by its detector's boxes in the held-out images. The score is nil if these have none.

@@ -34,6 +34,9 @@ func (d *decoder) check(s *Spec) {
 	d.checkOutputs(s)
 	d.checkDense(s)
 	d.checkPatches(s)
+	if _, err := s.Evaluate.Recalls(); err != nil {
+		d.fault("evaluate.min_recall", "is %.80q: %v", s.Evaluate.MinRecall, err)
+	}
 	if s.Dataset.Faces && d.ok("teacher", "student.projection") && d.okTerms(s, "features") &&
 		(s.Teacher == nil || !s.Student.Projection && s.Student.Architecture != arch.ONNX || !s.Uses(FeaturesPooled) || s.Uses(FeaturesLogits)) {
 		d.fault("dataset.faces", "needs a student that learns only a teacher's pooled features, through its projection; remove the other terms, or this key")

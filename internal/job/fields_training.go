@@ -435,5 +435,9 @@ func runFields() []Field {
 			Path: "evaluate.max_mb", Type: TypeNumber, Default: "0", Bounds: atLeast(0),
 			Meaning: "Megabytes that its weights may take. 0 means any.",
 		},
+		{
+			Path: "evaluate.min_recall", Type: TypeText, Default: `""`,
+			Meaning: "The [recalls](inspection.md#choose-the-recall) that the run's models have by default, such as `scratch=0.98,dent=0.9`.",
+		},
 	}
 }

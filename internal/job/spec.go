@@ -1,8 +1,11 @@
 package job
 
 import (
+	"cmp"
 	"slices"
 	"strings"
+
+	"pupil/internal/learn/confidence"
 )
 
 // Spec is a whole job. Types, units, defaults and bounds of every key are in [Fields], and from there in docs/job.md;
@@ -434,6 +437,14 @@ type Evaluate struct {
 	Best  string  `yaml:"best" json:"best,omitempty"`     // the model to leave beside the student; "": none
 	MaxMS float64 `yaml:"max_ms" json:"max_ms,omitempty"` // that it may take for an image, on average; 0: any
 	MaxMB float64 `yaml:"max_mb" json:"max_mb,omitempty"` // of its weights; 0: any
+
+	MinRecall string `yaml:"min_recall" json:"min_recall,omitempty"` // the default of the run's models, as --min-recall takes it; "": none
+}
+
+// Recalls reads MinRecall.
+func (e Evaluate) Recalls() (r confidence.Recalls, err error) {
+	err = r.Set(cmp.Or(e.MinRecall, confidence.NoRecalls))
+	return r, err
 }
 
 // Values of evaluate.best.

@@ -60,5 +60,8 @@ func (m *Model) Calibrate(ctx context.Context, c *Classifier) (err error) {
 
 // Calibration is that of a classifier for tags, boxes or a number; nil: it has none, and uses the task's default.
 func (c *Classifier) Calibration() task.Calibration {
+	if c.thresholds != nil {
+		return c.thresholds
+	}
 	return tempered(c.task, c.Untempered, c.Confidence)
 }

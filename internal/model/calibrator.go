@@ -3,49 +3,76 @@ package model
 import (
 	"context"
 	"fmt"
+	"math"
 
 	"pupil/internal/learn/confidence"
-	"pupil/internal/task"
 )
 
 // Calibrator measures the confidence of the classifier in a model's folder, on labelled images that it has not learned from.
 type Calibrator struct {
-	Model      *Model
-	Classifier *Classifier
+	// Predictor computes the images for Add. That of a cascade asks the teacher about all of them, since a recall changes which ones are unsure.
+	Predictor *Predictor
 
 	Images int
-	Before confidence.Record // the answers as the classifier gives them now
+	Before *Recorder // of the answers as the classifier gives them now
 
-	all []LabelledLogits
+	stored *Predictor
+	all    []LabelledLogits
 }
 
-// Add takes an image.
-func (x *Calibrator) Add(r Result, truth task.Truth) error {
-	p := Predictor{Model: x.Model, Classifier: x.Classifier}
-	answer := p.Predict(r)
-	if x.Images++; r.Dense == nil { // a map is too large to keep, and gets no temperature
-		own := LabelledLogits{Logits: x.Classifier.RawLogits(r.Pooled, r.Logits), Truth: truth}
-		if r.Teacher != nil {
-			own.Passed = x.Classifier.cascade.Teacher.Classifier.Logits(r.Teacher.Pooled, nil)
-		}
-		x.all = append(x.all, own)
+// NewCalibrator takes a predictor as it is stored, without a prior or recalls in use.
+func NewCalibrator(stored *Predictor) *Calibrator {
+	x := &Calibrator{Predictor: new(*stored), Before: NewRecorder(stored.Task()), stored: stored}
+	if rule := stored.Classifier.cascade; rule != nil {
+		c := new(*stored.Classifier)
+		x.Predictor.Classifier, c.cascade = c, new(*rule)
+		c.cascade.Threshold = math.Inf(1)
 	}
-	return RecordAnswers(&x.Before, answer, truth)
+	return x
 }
 
-// Save replaces the classifier's record in the folder. The Classifier is of no use afterwards.
-func (x *Calibrator) Save(ctx context.Context) (r *confidence.Record, err error) {
+// Add takes an image with its Truth.
+func (x *Calibrator) Add(a Answer) error {
+	c := x.stored.Classifier
+	if x.Images++; a.Dense == nil { // a map is too large to keep, and gets no temperature
+		own := LabelledLogits{Logits: c.RawLogits(a.Pooled, a.Logits), Truth: a.Truth}
+		if a.Teacher != nil {
+			own.Teacher, own.Passed = c.cascade.Teacher.Classifier.Logits(a.Teacher.Pooled, nil), c.cascade.Unsure(a.Logits)
+		}
+		if x.all = append(x.all, own); a.Teacher != nil && !own.Passed {
+			a.Teacher = nil
+			a.Prediction = x.stored.Predict(a.Result)
+		}
+	}
+	return x.Before.Add(a)
+}
+
+// Save replaces the classifier's record in the folder, with some default recalls; nil keeps those that it has. It stores nothing unless they can hold,
+// and returns what they cost. The predictors are of no use afterwards.
+func (x *Calibrator) Save(ctx context.Context, wanted confidence.Recalls) (r *confidence.Record, points []confidence.Point, err error) {
 	if x.Images < LeastImages {
-		return nil, fmt.Errorf("calibration needs at least %d labelled images that the classifier has not learned from, and got %d; label some new ones", LeastImages, x.Images)
+		return nil, nil, fmt.Errorf("calibration needs at least %d labelled images that the classifier has not learned from, and got %d; label some new ones", LeastImages, x.Images)
 	}
-	if r = &x.Before; x.all != nil {
-		if r, err = x.Classifier.FitConfidence(x.all); err != nil {
-			return nil, err
-		}
+	m, c := x.stored.Model, x.stored.Classifier
+	if wanted != nil {
+		c.setRecalls(wanted)
 	}
-	if h := x.Classifier.Head; h != nil {
+	if x.all == nil {
+		r = x.Before.Record()
+		r.MinRecall = c.Recalls()
+	} else if r, err = c.FitConfidence(x.all); err != nil {
+		return nil, nil, err
+	}
+	h := c.Head
+	if c.Confidence = r; h != nil {
 		h.Temper(r)
-		return r, h.Save(ctx, x.Model.Folder, HeadFile)
+		c = h.Classifier()
 	}
-	return r, x.Model.SaveConfidence(ctx, r)
+	if err := c.UseRecalls(nil); err != nil {
+		return nil, nil, err
+	}
+	if h != nil {
+		return r, c.points, h.Save(ctx, m.Folder, HeadFile)
+	}
+	return r, c.points, m.SaveConfidence(ctx, r)
 }

@@ -25,7 +25,7 @@ type storedConfidence struct {
 	confidence.Record
 }
 
-// OwnConfidence reads the record of the network's own classifier; nil: there is none for this student. At another size, only its bias and priors hold.
+// OwnConfidence reads the record of the network's own classifier; nil: there is none for this student. At another size, only its bias, priors and recalls hold.
 func (m *Model) OwnConfidence(ctx context.Context) (*confidence.Record, error) {
 	if f, head := m.attached(); f != nil && !head && m.Digest == m.base {
 		return confidence.Get(f.Metadata)
@@ -38,7 +38,7 @@ func (m *Model) OwnConfidence(ctx context.Context) (*confidence.Record, error) {
 	case err != nil || stored.Student == "":
 	case stored.Student == m.Digest:
 		return &stored.Record, nil
-	case stored.Priors != nil && cmp.Or(stored.Weights, stored.Student) == m.base:
+	case (stored.Priors != nil || stored.MinRecall != nil) && cmp.Or(stored.Weights, stored.Student) == m.base:
 		return stored.Unmeasured(), nil
 	}
 	return nil, err

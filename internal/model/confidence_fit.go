@@ -1,7 +1,6 @@
 package model
 
 import (
-	"math"
 	"slices"
 
 	"pupil/internal/base/subset"
@@ -14,7 +13,9 @@ import (
 type LabelledLogits struct {
 	Logits []float64
 	Truth  task.Truth
-	Passed []float64 // the tempered logits of a cascade's teacher, which answers in the classifier's place; nil: none
+
+	Teacher []float64 // the tempered logits of a cascade's teacher; nil: there is none
+	Passed  bool      // that teacher answers in the classifier's place
 }
 
 // mostJudged bounds the images of a fit, and so its time and the size of its record.
@@ -24,7 +25,8 @@ func (c *Classifier) mostJudged() int { return min(5000, max(200, 2_000_000/len(
 func (c *Classifier) FitFeatures(f Features, classes []string) (*confidence.Record, error) {
 	var all []LabelledLogits
 	for _, i := range subset.Spread(subset.All(len(f.Labels)), c.mostJudged()) {
-		all = append(all, LabelledLogits{Logits: c.RawLogits(f.Row(i), f.Logits[i*f.Outputs:][:f.Outputs]), Truth: task.Truth{Class: classes[f.Labels[i]]}})
+		r := f.Result(i)
+		all = append(all, LabelledLogits{Logits: c.RawLogits(r.Pooled, r.Logits), Truth: task.Truth{Class: classes[r.Label], Group: r.Origin.Group}})
 	}
 	return c.FitConfidence(all)
 }
@@ -33,12 +35,12 @@ func (c *Classifier) FitFeatures(f Features, classes []string) (*confidence.Reco
 func (c *Classifier) FitExamples(examples []task.Example) (*confidence.Record, error) {
 	var all []LabelledLogits
 	for _, e := range examples {
-		all = append(all, LabelledLogits{Logits: e.Logits, Truth: task.Truth{Target: e.Target}})
+		all = append(all, LabelledLogits{Logits: e.Logits, Truth: task.Truth{Target: e.Target, Group: e.Group}})
 	}
 	return c.FitConfidence(all)
 }
 
-// FitConfidence chooses a temperature, and records the answers at it. The classifier's bias and priors stay. It returns nil for too few images.
+// FitConfidence chooses a temperature, and records the answers at it. The classifier's bias, priors and recalls stay. It returns nil for too few images.
 func (c *Classifier) FitConfidence(all []LabelledLogits) (r *confidence.Record, err error) {
 	if len(all) < LeastImages {
 		return nil, nil
@@ -47,15 +49,38 @@ func (c *Classifier) FitConfidence(all []LabelledLogits) (r *confidence.Record, 
 	if r.Temperature, err = c.fitTemperature(all); err != nil {
 		return nil, err
 	}
-	if r.Right, r.Wrong, err = c.answersAt(all, r, nil); err != nil {
+	found, err := c.answersAt(all, r, nil)
+	if err != nil {
 		return nil, err
 	}
+	r.Right, r.Wrong, r.Curves, r.Rows = found.Right, found.Wrong, found.Curves, c.rows(all, r)
 	for i := range r.Priors {
 		if p := &r.Priors[i]; p.Name == confidence.LabelPrior && p.Offsets != nil { // images from home say nothing about the answers at a site
-			p.Right, p.Wrong, err = c.answersAt(all, r, p.Offsets)
+			if found, err = c.answersAt(all, r, p.Offsets); err != nil {
+				return nil, err
+			}
+			p.Right, p.Wrong = found.Right, found.Wrong
 		}
 	}
-	return r, err
+	return r, nil
+}
+
+// rows returns those of a classifier for classes, at a record's temperature.
+func (c *Classifier) rows(all []LabelledLogits, r *confidence.Record) (rows []confidence.Row) {
+	groups := map[string]int{"": 0}
+	for _, x := range all {
+		label := slices.Index(c.Classes, x.Truth.Class)
+		if label < 0 || len(c.Classes) < 2 || !c.Task().Traits().ByClass {
+			continue
+		}
+		if _, known := groups[x.Truth.Group]; !known {
+			groups[x.Truth.Group] = len(groups)
+		}
+		logits := slices.Clone(x.Logits[:len(c.Classes)])
+		confidence.Divide(logits, r)
+		rows = append(rows, confidence.NewRow(label, groups[x.Truth.Group], logits, x.Teacher, len(all)))
+	}
+	return rows
 }
 
 // fitTemperature returns 0 if the task has none.
@@ -74,20 +99,20 @@ func (c *Classifier) fitTemperature(all []LabelledLogits) (float64, error) {
 	return confidence.Fit(guesses), nil
 }
 
-// answersAt returns the confidences of the right and the wrong answers at a record's temperature, and under the offsets of a prior, which may be nil.
-func (c *Classifier) answersAt(all []LabelledLogits, r *confidence.Record, offsets []float64) (right, wrong []float64, err error) {
-	var found confidence.Record
-	calibration := tempered(c.task, c.Untempered, r)
+// answersAt records the answers at a record's temperature, and under the offsets of a prior, which may be nil.
+func (c *Classifier) answersAt(all []LabelledLogits, r *confidence.Record, offsets []float64) (*confidence.Record, error) {
+	found, calibration := NewRecorder(c.Task()), tempered(c.task, c.Untempered, r)
 	for _, x := range all {
 		out := task.Outputs{Names: c.Classes, Logits: slices.Clone(x.Logits), Calibration: calibration}
-		confidence.Divide(out.Logits, r)
-		copy(out.Logits, x.Passed)
+		if confidence.Divide(out.Logits, r); x.Passed {
+			copy(out.Logits, x.Teacher)
+		}
 		confidence.Shift(out.Logits, &confidence.Record{Bias: offsets})
-		if err := RecordAnswers(&found, c.Task().Predict(out, task.Options{Top: 1}), x.Truth); err != nil {
-			return nil, nil, err
+		if err := found.Add(Answer{Prediction: c.Task().Predict(out, task.Options{Top: 1}), Truth: x.Truth}); err != nil {
+			return nil, err
 		}
 	}
-	return found.Right, found.Wrong, nil
+	return found.Record(), nil
 }
 
 // judgeLogits returns the guesses that a temperature is fitted to. There are none if a temperature would change the task's answers.
@@ -105,21 +130,6 @@ func (c *Classifier) judgeLogits(all []LabelledLogits) (guesses []confidence.Gue
 		guesses = append(guesses, more...)
 	}
 	return guesses, nil
-}
-
-// RecordAnswers adds each label of a prediction that the truth can judge.
-func RecordAnswers(r *confidence.Record, p task.Prediction, truth task.Truth) error {
-	sortable, ok := p.(task.Sortable)
-	if !ok {
-		return nil
-	}
-	right, unknown, err := sortable.Expected(truth)
-	for _, label := range sortable.Labels().Labels {
-		if !slices.Contains(unknown, label.Name) {
-			r.Add(math.Floor(1e6*label.Confidence)/1e6, slices.Contains(right, label.Name))
-		}
-	}
-	return err
 }
 
 // Temper folds a record, which may be nil, into the head, so that everything that reads the head agrees.
@@ -146,7 +156,7 @@ func tempered(t task.Task, c task.Calibration, r *confidence.Record) task.Calibr
 // Examples returns the classifier's logits for some images that have targets.
 func (c *Classifier) Examples(f Features) (all []task.Example) {
 	for i, target := range f.Targets {
-		all = append(all, task.Example{Image: i, Logits: c.RawLogits(f.Row(i), f.Logits[i*f.Outputs:][:f.Outputs]), Target: target})
+		all = append(all, task.Example{Image: i, Logits: c.RawLogits(f.Row(i), f.Logits[i*f.Outputs:][:f.Outputs]), Target: target, Group: f.Origin(i).Group})
 	}
 	return all
 }

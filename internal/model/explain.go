@@ -12,14 +12,17 @@ import (
 	"pupil/augment/sheet"
 	"pupil/internal/kernel"
 	"pupil/internal/kernel/vector"
+	"pupil/internal/learn/confidence"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/backend"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
+	"pupil/internal/task"
 )
 
-// Explanation is a heat map of where an image speaks for its most probable class or tag.
+// Explanation is a heat map of where an image speaks for a class or a tag.
 type Explanation struct {
+	Class   string     `json:"class"`
 	Rows    int        `json:"rows"`
 	Columns int        `json:"columns"`
 	Heat    []float64  `json:"heat"` // row by row, from 0 to 1
@@ -35,11 +38,13 @@ var ErrNoHeatMap = errors.New("heat maps are not available for a vision transfor
 // A class's score is its logit minus the mean of all logits, and a tag's is its logit. Its slope in the pooled features weighs the channels of the last feature map (Selvaraju et al.,
 // "Grad-CAM", 2017). A cell's heat is the score that the image would have by that slope if all cells were like it; what is below 0 speaks against
 // the class and has no heat. For a linear classifier this is exact: the class activation map of Zhou et al. (2016).
+// An image whose score is below 0 is shown as if that were 0, so that the places that speak most for the class still stand out.
 type Explainer struct {
 	model      *Model
 	classifier *Classifier
 	folded     *graph.Graph // the network with its weights, and without batch norms
-	inferences sync.Pool    // of *nn.Inference for one image
+	inferences *sync.Pool   // of *nn.Inference for one image
+	class      string       // to explain; "": the answer that was given
 }
 
 // Explainer explains the answers of one of the model's classifiers.
@@ -59,7 +64,28 @@ func (m *Model) Explainer(c *Classifier) (*Explainer, error) {
 	if t := c.Task(); !t.Traits().ByClass && !t.Traits().MultiLabel {
 		return nil, fmt.Errorf("heat maps show the evidence for a class or a tag, but this model's task is %s", t.Name())
 	}
-	return &Explainer{model: m, classifier: c, folded: m.Network.Graph().Bind(m.State).Fold()}, nil
+	return &Explainer{model: m, classifier: c, folded: m.Network.Graph().Bind(m.State).Fold(), inferences: new(sync.Pool)}, nil
+}
+
+// For returns an Explainer that shows the evidence for a class or a tag, whatever the answer. "" stands for the answer.
+func (e *Explainer) For(class string) (*Explainer, error) {
+	other := *e
+	if other.class = class; class == "" {
+		return &other, nil
+	}
+	return &other, confidence.Recalls{class: 0}.Among(e.classifier.Classes)
+}
+
+// subject returns the class to explain: the named one, or else the answer. An image without tags gets the likeliest.
+func (e *Explainer) subject(pooled, logits []float32) int {
+	c := e.classifier
+	if e.class != "" {
+		return slices.Index(c.Classes, e.class)
+	}
+	if given := c.Predict(pooled, logits, task.Options{Top: 1}).(task.Sortable).Labels().Labels; len(given) > 0 {
+		return slices.Index(c.Classes, given[0].Name)
+	}
+	return vector.Argmax(c.Logits(pooled, logits))
 }
 
 // averages reports whether a network's features are the mean of its feature map, and only linear layers lead from them to its logits.
@@ -111,17 +137,17 @@ func (e *Explainer) explain(img *augment.Image, view []float32) (*Explanation, e
 	if err := (&Result{Name: "the heat map", Pooled: pooled, Logits: logits}).check(); err != nil {
 		return nil, err
 	}
-	probabilities := e.classifier.Probabilities(pooled, logits)
-	contrast := slices.Repeat([]float32{-1 / float32(len(probabilities))}, len(probabilities))
+	class, classes := e.subject(pooled, logits), len(e.classifier.RawLogits(pooled, logits))
+	contrast := slices.Repeat([]float32{-1 / float32(classes)}, classes)
 	if e.classifier.Task().Traits().MultiLabel { // the labels do not compete
 		clear(contrast)
 	}
-	contrast[vector.Argmax(probabilities)]++
+	contrast[class]++
 	score, slope := e.linearise(pooled, logits, contrast)
 
-	x := &Explanation{Box: e.model.view.Part(img, augment.Key{})}
+	x := &Explanation{Class: e.classifier.Classes[class], Box: e.model.view.Part(img, augment.Key{})}
 	x.Rows, x.Columns, _ = e.model.Network.FeatureMap()
-	rest := score - vector.Dot(slope, pooled)
+	rest := max(0, score) - vector.Dot(slope, pooled)
 	for cell := range slices.Chunk(inference.Output(graph.FeatureMap), len(pooled)) {
 		x.Heat = append(x.Heat, max(0, vector.Dot(slope, cell)+rest))
 	}

@@ -202,6 +202,9 @@ func (p *Predictor) Score(results Results, each func(Answer) error) (*Scoring, e
 		if a.Truth != (task.Truth{}) && !s.Admits(p.Memory, r.Sum, r.Origin) {
 			a.Truth = task.Truth{}
 		}
+		if a.Truth != (task.Truth{}) {
+			a.Truth.Group = cmp.Or(results.Groups[r.Sum], r.Origin.Group)
+		}
 		if each != nil {
 			if err := each(a); err != nil {
 				return err
@@ -211,7 +214,6 @@ func (p *Predictor) Score(results Results, each func(Answer) error) (*Scoring, e
 			return nil
 		}
 		s.Sums = append(s.Sums, r.Sum)
-		a.Truth.Group = cmp.Or(results.Groups[r.Sum], r.Origin.Group)
 		if err := s.Add(a.Prediction, a.Truth); err != nil {
 			return fmt.Errorf("the label of %s: %w", r.Name, err)
 		}

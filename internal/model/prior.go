@@ -21,19 +21,26 @@ func (c *Classifier) UsePrior(name string) error {
 	} else if under == nil {
 		return fmt.Errorf("this classifier has no prior %q; it has %s", name, plain.Text(strings.Join(names, ", ")))
 	}
-	if c.Confidence = under; c.Head != nil {
-		h := *c.Head
-		h.Bias, h.Confidence = slices.Clone(h.Bias), under.Folded()
-		confidence.Shift(h.Bias, under)
-		c.Head, c.Confidence = &h, h.Confidence
-	}
-	if c.cascade == nil {
+	if c.shift(under); c.cascade == nil {
 		return nil
 	}
-	if c.cascade.student = under; c.cascade.Teacher.Classifier.Confidence.Names() == nil {
+	if c.cascade.Teacher.Classifier.Confidence.Names() == nil {
 		return errors.New("this cascade's teacher has no priors; make the cascade again with pupil eval RUN --best")
 	}
 	return c.cascade.Teacher.Classifier.UsePrior(name)
+}
+
+// shift gives the classifier a record with another bias, which goes into a copy of any head.
+func (c *Classifier) shift(to *confidence.Record) {
+	if c.Confidence = to; c.Head != nil {
+		h := *c.Head
+		h.Bias, h.Confidence = slices.Clone(h.Bias), to.Folded()
+		confidence.Shift(h.Bias, to)
+		c.Head, c.Confidence = &h, h.Confidence
+	}
+	if c.cascade != nil {
+		c.cascade.student = to
+	}
 }
 
 // TakesBias reports whether a bias for the network's own logits can go into its weights, as an export needs.

@@ -32,6 +32,9 @@ func (m *Model) choose(ctx context.Context, w Words) (*Classifier, error) {
 		return nil, fmt.Errorf("%w: %w", ErrWords, err)
 	}
 	own, err := m.OpenPredictor(ctx, nil)
+	if err == nil {
+		err = own.Classifier.UseRecalls(nil)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -51,3 +51,21 @@ type OutputReader interface {
 	// WithOutputs returns a prediction with the answer that those outputs give.
 	WithOutputs(p Prediction, outputs [][]float32) Prediction
 }
+
+// Gated is a Task whose answers each have a threshold of their own. Its Scorer is a Tracer.
+type Gated interface {
+	// Thresholds returns one for each name, given a calibration that may be nil. They are a calibration themselves.
+	Thresholds(names []string, c Calibration) []float64
+}
+
+// Tracer is a Scorer that can say what any threshold would have found.
+type Tracer interface {
+	// Curves returns one for each name, or nil if it has seen no image.
+	Curves() []confidence.Curve
+}
+
+// TakesRecalls reports whether a task's answers can be made to reach a recall.
+func TakesRecalls(t Task) bool {
+	_, gated := t.(Gated)
+	return gated || t.Traits().ByClass
+}

@@ -11,30 +11,42 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
 	"pupil/internal/learn/confidence"
-	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/storage/location"
 	"pupil/worker/heads"
 )
 
-type calibrating struct{ use }
+type calibrating struct {
+	use
+	options heads.CalibrateOptions
+}
 
 func calibrateCommand() *cobra.Command {
 	var c calibrating
 	cmd := &cobra.Command{
-		Use:   "calibrate STUDENT IMAGES...",
-		Short: "Calibrate a student's probabilities on new labelled images",
+		Use:   "calibrate STUDENT [IMAGES...]",
+		Short: "Calibrate a student's probabilities or its recall on new labelled images",
 		Long: "Calibrate scales a student's probabilities so that 90% is right nine times in ten, and records how often its\n" +
 			"answers are right, for pupil predict --min-precision. Its network and its answers stay the same. For a number,\n" +
 			"masks or boxes it only records.\n\n" +
 			"A run does this on its held-out images. Use this command if it had none or too few, or if new images come from\n" +
 			"another place. It replaces the earlier calibration. Label a random sample, not just easy or hard images: at least\n" +
-			"20, and several hundred for a precision of 0.99. Images that the student has learned from are left out.\n\n" + layoutsHelp,
-		Example: "  pupil calibrate runs/one/student checked/",
-		Args:    atLeast(2, "a student's folder and labelled images"),
-		RunE:    func(cmd *cobra.Command, args []string) error { return c.run(cmd, args[0], args[1:]) },
+			"20, and several hundred for a precision of 0.99. Images that the student has learned from are left out.\n\n" +
+			"--min-recall does change the answers: it becomes the student's default operating point, and later calibrations\n" +
+			"keep it. Without IMAGES, it rests on the images of the last calibration, or on the run's held-out ones.\n\n" + layoutsHelp,
+		Example: "  pupil calibrate runs/one/student checked/\n  pupil calibrate runs/parts/student checked/ --min-recall defective=0.98",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if c.options.MinRecall != nil && len(args) == 1 {
+				return nil
+			}
+			return atLeast(2, "a student's folder and labelled images")(cmd, args)
+		},
+		RunE: func(cmd *cobra.Command, args []string) error { return c.run(cmd, args[0], args[1:]) },
 	}
 	c.flags(cmd)
+	recallFlag(cmd.Flags(), &c.options.MinRecall)
+	config.AddGroups(cmd.Flags(), &c.options.Groups)
+	cmd.Flags().Lookup("groups").Usage = "which images are of one patient, part or day, as for pupil train; a recall's margin allows for that"
 	return cmd
 }
 
@@ -50,14 +62,14 @@ func (c *calibrating) run(cmd *cobra.Command, from string, args []string) error 
 	if err != nil {
 		return err
 	}
-	x, record, err := heads.Calibrate(cmd.Context(), r, m, args)
+	stored, err := heads.Calibrate(cmd.Context(), r, m, args, c.options)
 	if err != nil {
 		return err
 	}
 	if c.json {
-		return json.NewEncoder(r.Out).Encode(newCalibrated(x, record))
+		return json.NewEncoder(r.Out).Encode(newCalibrated(stored))
 	}
-	newCalibrated(x, record).print(r.Out)
+	newCalibrated(stored).print(r.Out)
 	return nil
 }
 
@@ -68,6 +80,8 @@ type calibrated struct {
 	ErrorBefore float64    `json:"error_before,omitempty"` // expected calibration error on these images
 	ErrorAfter  float64    `json:"error_after,omitempty"`
 	Coverages   []coverage `json:"coverages"`
+
+	Points []confidence.Point `json:"operating_points,omitempty"`
 }
 
 type coverage struct {
@@ -75,9 +89,12 @@ type coverage struct {
 	Share     float64 `json:"share"` // of the answers that are sure enough; 0: the images do not support the precision
 }
 
-func newCalibrated(x *model.Calibrator, r *confidence.Record) calibrated {
-	s := calibrated{Images: x.Images, Temperature: r.Temperature}
-	if r.Temperature != 0 {
+func newCalibrated(x *heads.Calibration) calibrated {
+	s, r := calibrated{Images: x.Images, Points: x.Points}, x.After
+	if r == nil {
+		return s
+	}
+	if s.Temperature = r.Temperature; r.Temperature != 0 {
 		s.ErrorBefore, s.ErrorAfter = x.Before.CalibrationError(), r.CalibrationError()
 	}
 	for _, precision := range []float64{0.9, 0.95, 0.98, 0.99} {
@@ -91,9 +108,19 @@ func newCalibrated(x *model.Calibrator, r *confidence.Record) calibrated {
 }
 
 func (s calibrated) print(w io.Writer) {
-	fmt.Fprintln(w, "calibrated on", plural.Count(s.Images, "image"))
+	if s.Images > 0 {
+		fmt.Fprintln(w, "calibrated on", plural.Count(s.Images, "image"))
+	} else if s.Points == nil {
+		fmt.Fprintln(w, "the model has no default recall now")
+	}
+	for _, p := range s.Points {
+		fmt.Fprintln(w, p.Text())
+	}
 	if s.Temperature != 0 {
 		fmt.Fprintf(w, "expected calibration error on them: %.1f points before, %.1f now (temperature %v)\n", 100*s.ErrorBefore, 100*s.ErrorAfter, s.Temperature)
+	}
+	if s.Points != nil { // The other figures are those without the recalls.
+		return
 	}
 	for _, c := range s.Coverages {
 		verdict := "is not supported by these images"

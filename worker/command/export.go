@@ -109,6 +109,7 @@ func exportCommand() *cobra.Command {
 	f.Float64("threshold", 0, "lowest score of the boxes that the model gives (default: each class's own)")
 	f.BoolVar(&asJSON, "json", false, "print JSON")
 	priorFlag(f, &o.Prior)
+	recallFlag(f, &o.MinRecall)
 	teacherShareFlag(f)
 	labels.Add(f)
 	sizeFlag(cmd)

@@ -7,6 +7,7 @@ import (
 	"pupil/internal/cli/config"
 	"pupil/internal/data/classname"
 	"pupil/internal/data/video"
+	"pupil/internal/learn/confidence"
 	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/worker/predict"
@@ -53,13 +54,14 @@ func predictCommand() *cobra.Command {
 			"versions use a probability threshold instead.\n\n" +
 			"A warning at the end says if the images as a whole are from another site than the training images, such as another\n" +
 			"camera. That takes 30 different images. --keep-unsure then keeps a sample of them for pupil update --site.\n\n" +
-			"--explain saves each image with a heat map of the evidence for its top class or tag. It does not support\n" +
-			"numbers, masks, boxes or vision transformers.\n\n" +
+			"--explain saves each image with a heat map of the evidence for its answer, or for --explain-class. It does not\n" +
+			"support numbers, masks, boxes or vision transformers.\n\n" +
 			sortHelp + videoHelp + imagesHelp,
 		Example: "  pupil predict runs/one/student cat.jpg\n" +
 			"  pupil predict runs/one/student photos/ --top 3 --json\n" +
 			"  pupil predict runs/one/student photos/ --csv answers.csv --draw shown/\n" +
 			"  pupil predict runs/one/student card/ --sort sorted/ --min-precision 0.98\n" +
+			"  pupil predict runs/parts/student photos/ --min-recall defective=0.98\n" +
 			"  pupil predict runs/one/student photos/ --xmp\n" +
 			"  pupil predict runs/one/student rtsp://camera.lan/stream --fps 1\n" +
 			"  pupil predict runs/leaves/student photos/ --json --masks out/ --draw shown/\n" +
@@ -108,9 +110,11 @@ func (p *prediction) command(cmd *cobra.Command) *cobra.Command {
 		"For boxes: the score from which a box counts, instead of each class's own threshold")
 	cmd.Flags().Float64("max-novelty", 1, "mark an image as none of the classes if its novelty is above this; higher values accept more images")
 	priorFlag(cmd.Flags(), &p.options.Prior)
+	recallFlag(cmd.Flags(), &p.options.MinRecall)
 	teacherShareFlag(cmd.Flags())
 	keepFlags(cmd.Flags())
 	cmd.Flags().StringVar(&p.options.Explain, "explain", "", "folder or URL to save a heat map of each image to, as NAME.heat.jpg")
+	cmd.Flags().StringVar(&p.options.ExplainClass, "explain-class", "", "with --explain, the class or tag to show the evidence for (default: the answer)")
 	cmd.Flags().Lookup("json").Usage = "print JSON, one object per line"
 	return cmd
 }
@@ -118,6 +122,10 @@ func (p *prediction) command(cmd *cobra.Command) *cobra.Command {
 func priorFlag(f *pflag.FlagSet, name *string) {
 	f.StringVar(name, "prior", "", "expect the classes to be as frequent as in the training images (labels), or as at the site of this name\n"+
 		"(default: as the student has learned; that of uneven classes finds all equally well)")
+}
+
+func recallFlag(f *pflag.FlagSet, to *confidence.Recalls) {
+	config.AddMinRecall(f, to, "as the model was trained or calibrated")
 }
 
 func teacherShareFlag(f *pflag.FlagSet) {

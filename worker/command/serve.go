@@ -77,6 +77,7 @@ func serveCommand() *cobra.Command {
 	f.IntVar(&c.Pixels, "max-pixels", c.Pixels, "maximum pixels per image")
 	f.DurationVar(&c.Timeout, "timeout", c.Timeout, "time limit for a pause in an upload, and for the response; a whole upload may take 30 times as long")
 	priorFlag(f, &s.options.Prior)
+	recallFlag(f, &s.options.MinRecall)
 	teacherShareFlag(f)
 	f.IntVar(&c.TeacherQueue, "teacher-queue", c.TeacherQueue, "maximum images that wait for a cascade's teacher; the student answers for further ones")
 	keepFlags(f)

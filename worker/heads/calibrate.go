@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/base/usage"
 	"pupil/internal/data/images"
 	"pupil/internal/job/learned"
 	"pupil/internal/learn/confidence"
@@ -13,26 +14,55 @@ import (
 	"pupil/internal/task"
 )
 
+// CalibrateOptions are the user's choices for Calibrate.
+type CalibrateOptions struct {
+	MinRecall confidence.Recalls // become the classifier's default; nil: it keeps those that it has
+	Groups    string             // see dataset.Parts.UseGroups
+}
+
+// Calibration is what Calibrate has stored.
+type Calibration struct {
+	Images        int                // 0: only the recalls have changed
+	Before, After *confidence.Record // of the answers for those images
+	Points        []confidence.Point
+}
+
 // Calibrate measures the confidence of the model's classifier on the labelled images that the inputs name, and stores the new record with it.
-func Calibrate(ctx context.Context, r *inference.Runner, m *model.Model, inputs []string) (*model.Calibrator, *confidence.Record, error) {
-	p, err := r.OpenPredictor(ctx, m, inference.Choice{})
+// Without inputs, it only stores the recalls, which rest on the images of the last calibration.
+func Calibrate(ctx context.Context, r *inference.Runner, m *model.Model, inputs []string, o CalibrateOptions) (*Calibration, error) {
+	p, err := r.OpenStored(ctx, m, inference.Choice{})
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	set, err := r.OpenFor(ctx, p.Task(), p.Classifier.Classes, inputs, r.Labels)
+	if err := p.Classifier.CheckRecalls(o.MinRecall); err != nil {
+		return nil, usage.Errorf("--min-recall: %w", err)
+	}
+	if len(inputs) == 0 {
+		stored := *p.Classifier
+		if err := (inference.Choice{MinRecall: o.MinRecall}).Adjust(p.Classifier); err != nil {
+			return nil, err
+		}
+		return &Calibration{Points: p.Classifier.Points()}, m.SaveRecalls(ctx, &stored, o.MinRecall)
+	}
+	options := inference.EveryImage(p.Task().Traits().ByClass)
+	if options.Known, r.Labels.Task = p.Classifier.Classes, p.Task().Name(); o.Groups != "" {
+		options.Groups = &o.Groups
+	}
+	set, err := r.OpenImages(ctx, inputs, r.Labels, options)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	defer set.Close() // temporary files only
 	if err := r.FindLargestFace(ctx, m, p.Classifier.Head, set); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	x := &model.Calibrator{Model: m, Classifier: p.Classifier}
-	if err := feed(ctx, r, p, set, x); err != nil {
-		return nil, nil, err
+	x := model.NewCalibrator(p)
+	if err := feed(ctx, r, x.Predictor, set, x); err != nil {
+		return nil, err
 	}
-	record, err := x.Save(ctx)
-	return x, record, err
+	c := &Calibration{Images: x.Images, Before: x.Before.Record()}
+	c.After, c.Points, err = x.Save(ctx, o.MinRecall)
+	return c, err
 }
 
 // feed adds each image that can judge the predictor, once, and says what it leaves out.
@@ -51,7 +81,7 @@ func feed(ctx context.Context, r *inference.Runner, p *model.Predictor, set *ima
 			copies++
 		default:
 			seen[a.Sum] = true
-			return x.Add(a.Result, a.Truth)
+			return x.Add(a)
 		}
 		return nil
 	})

@@ -133,7 +133,7 @@ func (o *Judged) classify(ctx context.Context, m *model.Model, f model.Features,
 	if err != nil {
 		return err
 	}
-	h.Temper(record)
+	h.Temper(record.Inherited())
 	if o.familiar() {
 		h.Detector = novelty.Fit(rest.Values, o.Held.Values, f.Width)
 	} else {
@@ -176,7 +176,7 @@ func (o *Judged) regress(ctx context.Context, m *model.Model, f model.Features, 
 	if err != nil {
 		return err
 	}
-	h.Temper(record)
+	h.Temper(record.Inherited())
 	rows := make([]int, len(unseen))
 	for i, e := range unseen {
 		rows[i] = e.Image

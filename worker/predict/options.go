@@ -29,6 +29,7 @@ type Options struct {
 	CSV           string // file for a table; "-": print it; "": none
 	Replace       bool   // that file, whatever it holds
 	Explain, Draw string // folders for heat maps and drawings; "": none
+	ExplainClass  string // that the heat maps are for; "": each image's answer
 
 	Keeping inference.Keeping
 	Saving  Saving
@@ -46,6 +47,8 @@ func (o *Options) Validate(inputs []string, labels string) error {
 		return usage.Errorf("--top is %d; it must be at least 1", *o.Top)
 	case o.Threshold != nil && !(*o.Threshold >= 0 && *o.Threshold <= 1):
 		return usage.Errorf("--threshold is %v; it must be 0 to 1", *o.Threshold)
+	case o.ExplainClass != "" && o.Explain == "":
+		return usage.Errorf("--explain-class has no effect without --explain; add that, with a folder for the heat maps")
 	case o.MaxNovelty != nil && !(*o.MaxNovelty > 0):
 		return usage.Errorf("--max-novelty is %v; it must be above 0", *o.MaxNovelty)
 	}

@@ -54,6 +54,9 @@ func (p *run) prepareClassifier(ctx context.Context, inputs []string, set *image
 	m, classifier, out := p.model, p.predictor.Classifier, p.out
 	if p.Explain != "" {
 		if p.extras.Explain, err = m.Explainer(classifier); err == nil {
+			p.extras.Explain, err = p.extras.Explain.For(p.ExplainClass)
+		}
+		if err == nil {
 			out.heatMaps, err = openImageFolder(ctx, p.Explain, ".heat.jpg")
 		}
 		if err != nil {

@@ -37,14 +37,17 @@ func Run(ctx context.Context, r *inference.Runner, m *model.Model, inputs []stri
 		return err
 	}
 	m.Cache, p.Words.Threads = r.Cache, r.Threads
-	if p.predictor, err = r.OpenPredictor(ctx, m, p.Choice); err != nil {
+	if p.predictor, err = r.OpenStored(ctx, m, p.Choice); err != nil {
 		return err
 	}
 	t := p.predictor.Task()
 	if p.byClass = t.Traits().ByClass; o.OnlyClasses && !p.byClass {
 		return usage.Errorf("the task of %s is %s, not classes; use pupil predict", o.Name, t.Name())
 	}
-	if err := o.checkTask(t, inputs); err != nil {
+	if err := cmp.Or(o.checkTask(t, inputs), p.Overrule(o.Threshold, t)); err != nil {
+		return err
+	}
+	if err := r.Adjust(p.predictor, p.Choice); err != nil {
 		return err
 	}
 	if err := cmp.Or(p.chooseLimits(ctx), p.openKeepers()); err != nil {

@@ -94,6 +94,14 @@ func (s *Server) predicting(r *http.Request, served *served) (question, error) {
 	if explain && served.explainer == nil {
 		return question{}, bad("explain: %v", served.noHeatMaps)
 	}
+	explainer := served.explainer
+	if class := r.URL.Query().Get("explain_class"); class != "" && !explain {
+		return question{}, bad("explain_class has no effect without explain=true; add that")
+	} else if explain {
+		if explainer, err = explainer.For(class); err != nil {
+			return question{}, bad("explain_class: %v", err)
+		}
+	}
 	o, err := options(r, served.predictor.Task())
 	q := served.predict(o)
 	q.respond = func(ctx context.Context, p img, a answer) (_ any, err error) {
@@ -105,7 +113,7 @@ func (s *Server) predicting(r *http.Request, served *served) (question, error) {
 			return nil, bad("explain: the server has no heat maps of the faces in a photograph; use pupil predict --explain")
 		}
 		if explain && err == nil {
-			result.Explanation, err = s.explain(ctx, served.explainer, p)
+			result.Explanation, err = s.explain(ctx, explainer, p)
 		}
 		return result, err
 	}

@@ -112,7 +112,7 @@ func (w Requirements) refits() bool { return w.Drawn != "" && (w.Overrides.Refit
 func (w Requirements) refitPays() bool {
 	p := w.Pictures
 	byClass := p.Targets == 0 && p.labelled() > 0
-	return byClass && w.Best.Model == "" && p.Held >= threshold.RefitHeld && p.labelled()+p.Held <= threshold.RefitLabels*len(p.Classes)
+	return byClass && w.Best.Model == "" && w.MinRecall == "" && p.Held >= threshold.RefitHeld && p.labelled()+p.Held <= threshold.RefitLabels*len(p.Classes)
 }
 
 // Allow tells the recipe how many minutes are left, since planning has gone on.

@@ -165,7 +165,8 @@ type Requirements struct {
 	Knows  bool // Start is a detector that has all the classes
 	Gentle bool // and finds them so well that training should change it little
 
-	Best Best
+	Best      Best
+	MinRecall string // as in evaluate.min_recall
 
 	Unmapped     bool  // the teacher has seen the images already, and has not kept their maps
 	FeatureCache int64 // bytes of the cache through which the planner's features reach the run; 0: the default

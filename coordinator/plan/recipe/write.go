@@ -172,6 +172,7 @@ func (r *Recipe) writeEvaluation() {
 		f.add("evaluate.bank", w.bank(), "training images in that sample")
 	}
 	f.set("evaluate.exemplars", 20, "images per class that the run keeps, so that coordinator update works without the others")
+	f.add("evaluate.min_recall", w.MinRecall, "the student finds at least this share, by a threshold that the held-out images set")
 	if w.Best.Model != "" {
 		f.set("evaluate.best", w.Best.Model, "leave the student, the teacher or a cascade of the two in the folder best")
 		f.add("evaluate.max_ms", w.Best.Milliseconds, "its mean time for an image, at most")

@@ -15,6 +15,8 @@ type Classifier struct {
 	Accuracy *float64 `json:"accuracy"` // share of them that it classifies correctly; null: there are none
 	Margin   float64  `json:"margin"`   // of the accuracy: half its 95% interval
 
+	AUC *float64 `json:"auc,omitempty"` // the area under the ROC curve on those images; nil: there are not two classes
+
 	Groups   int       `json:"groups,omitempty"`   // or series that those images are in; 0: each is on its own
 	Worst    *Recall   `json:"worst,omitempty"`    // the weakest class, if it is far under the others
 	Familiar *Familiar `json:"familiar,omitempty"` // nil: no images of learned series were measured

@@ -1,4 +1,4 @@
-// Package confidence calibrates a classifier's probabilities, and finds the confidence from which its answers reach a precision.
+// Package confidence calibrates a classifier's probabilities, and finds the thresholds at which its answers reach a precision or a recall.
 package confidence
 
 import (
@@ -18,6 +18,10 @@ type Record struct {
 	Evidence bool      `json:"evidence,omitempty"` // its logits hold only the evidence, as if all classes were equally frequent
 	Bias     []float64 `json:"bias,omitempty"`     // is added to them before the temperature
 	Priors   []Prior   `json:"priors,omitempty"`   // that a user can choose
+	Rows     []Row     `json:"rows,omitempty"`     // of the same images as the answers
+
+	Curves    []Curve `json:"curves,omitempty"`     // in place of rows, one for each tag or kind of box
+	MinRecall Recalls `json:"min_recall,omitempty"` // that the classifier has by default
 }
 
 // Add records an answer.
@@ -37,9 +41,9 @@ func (r *Record) Answers() int {
 	return len(r.Right) + len(r.Wrong)
 }
 
-// Calibrated reports whether a record, which may be nil, is from a fit of the probabilities, and holds more than priors.
+// Calibrated reports whether a record, which may be nil, is from a fit of the probabilities, and holds more than priors and recalls.
 func (r *Record) Calibrated() bool {
-	return r != nil && (r.Priors == nil || r.Temperature != 0 || r.Answers() > 0)
+	return r != nil && (r.Priors == nil && r.MinRecall == nil || r.Temperature != 0 || r.Answers() > 0)
 }
 
 // Cut is a least confidence, with the counts of the recorded answers that reach it.

@@ -1,9 +1,6 @@
 package confidence
 
-import (
-	"cmp"
-	"slices"
-)
+import "slices"
 
 // LabelPrior names the prior of the training images from home. Any other has the name of a site.
 const LabelPrior = "labels"
@@ -23,7 +20,7 @@ func (r *Record) Unmeasured() *Record {
 	if r == nil {
 		return &Record{}
 	}
-	bare := &Record{Evidence: r.Evidence, Bias: r.Bias}
+	bare := &Record{Evidence: r.Evidence, Bias: r.Bias, MinRecall: r.MinRecall}
 	for _, p := range r.Priors {
 		bare.Priors = append(bare.Priors, Prior{Name: p.Name, Offsets: p.Offsets})
 	}
@@ -46,13 +43,10 @@ func (r *Record) Under(name string) *Record {
 	}
 	p := r.Priors[at]
 	if p.Offsets == nil {
-		return &Record{Temperature: r.Temperature, Right: r.Right, Wrong: r.Wrong, Bias: r.Bias}
+		return &Record{Temperature: r.Temperature, Right: r.Right, Wrong: r.Wrong, Bias: r.Bias, Rows: r.Rows, MinRecall: r.MinRecall}
 	}
-	under := &Record{Temperature: r.Temperature, Right: p.Right, Wrong: p.Wrong}
-	for _, offset := range p.Offsets {
-		under.Bias = append(under.Bias, offset*cmp.Or(r.Temperature, 1))
-	}
-	Shift(under.Bias, r)
+	under := r.Moved(p.Offsets, 0)
+	under.Right, under.Wrong = p.Right, p.Wrong
 	return under
 }
 

@@ -25,13 +25,18 @@ func (r *Record) Check() error {
 	if slices.ContainsFunc(shifts, func(v float64) bool { return max(v, -v) > farthest }) {
 		return fmt.Errorf("a bias or a prior moves a logit by more than %d", farthest)
 	}
-	return nil
+	for _, c := range r.Curves {
+		if !slices.IsSorted(c.Positive) || !slices.IsSorted(c.Negative) || c.Missed < 0 || c.Missed > mostScores || c.Effect > mostScores {
+			return fmt.Errorf("the curve of %.80q is damaged", c.Name)
+		}
+	}
+	return r.MinRecall.Check()
 }
 
 // farthest bounds what a record adds to a logit.
 const farthest = 1000
 
-// Fits refuses a record, which may be nil, whose bias or priors are for another number of classes.
+// Fits refuses a record, which may be nil, whose bias, priors or rows are for another number of classes.
 func (r *Record) Fits(classes int) error {
 	bare := r.Unmeasured()
 	for _, p := range append(bare.Priors, Prior{Offsets: bare.Bias}) {
@@ -39,12 +44,17 @@ func (r *Record) Fits(classes int) error {
 			return fmt.Errorf("its bias or one of its priors has %d values, for %d classes", n, classes)
 		}
 	}
+	if r != nil && slices.ContainsFunc(r.Rows, func(row Row) bool { return classes < 2 || !row.fits(classes) }) {
+		return fmt.Errorf("one of its rows is not for %d classes", classes)
+	}
 	return nil
 }
 
 // Folded is the record of weights that have taken in its bias and its temperature.
 func (r *Record) Folded() *Record {
-	return &Record{Right: r.Right, Wrong: r.Wrong, Evidence: r.Evidence, Priors: r.Priors}
+	folded := *r
+	folded.Temperature, folded.Bias = 0, nil
+	return &folded
 }
 
 // Put adds a record, unless it is nil, to the metadata of such weights.

@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 
+	"pupil/internal/base/plain"
 	"pupil/internal/base/usage"
 	"pupil/internal/learn/cascade"
+	"pupil/internal/learn/confidence"
 	"pupil/internal/model"
+	"pupil/internal/task"
 	"pupil/internal/task/tasks"
 	"pupil/storage"
 )
@@ -27,6 +30,21 @@ type Choice struct {
 
 	TeacherShare *float64 // moves a cascade's threshold; see model.Cascade.SetShare
 	Prior        string   // see model.Classifier.UsePrior; "": the classifier's own
+
+	MinRecall confidence.Recalls // see model.Classifier.UseRecalls; nil: the classifier's default
+}
+
+// Overrule lets a threshold for all tags or boxes, which may be nil, take the place of the model's default recalls.
+func (c *Choice) Overrule(threshold *float64, t task.Task) error {
+	_, gated := t.(task.Gated)
+	switch {
+	case threshold == nil || !gated:
+	case len(c.MinRecall) > 0:
+		return usage.Errorf("--threshold and --min-recall both set the thresholds; use only one of them")
+	default:
+		c.MinRecall = confidence.Recalls{}
+	}
+	return nil
 }
 
 // Check refuses a classifier for a model that has no features to classify.
@@ -50,8 +68,26 @@ func Inapplicable(flag, task string) error {
 	return usage.Errorf("--%s does not apply to the task %s; leave it out", flag, task)
 }
 
-// OpenPredictor opens the chosen classifier, with its calibration, its novelty detector and its cascade.
+// OpenPredictor opens the chosen classifier, with its calibration, its novelty detector, its cascade and its operating point.
 func (c Console) OpenPredictor(ctx context.Context, m *model.Model, choice Choice) (*model.Predictor, error) {
+	p, err := c.OpenStored(ctx, m, choice)
+	if err != nil {
+		return nil, err
+	}
+	return p, c.Adjust(p, choice)
+}
+
+// Adjust applies a choice to a predictor from OpenStored, and says what its recalls cost.
+func (c Console) Adjust(p *model.Predictor, choice Choice) error {
+	err := choice.Adjust(p.Classifier)
+	for _, point := range p.Classifier.Points() {
+		c.Say(point.Text())
+	}
+	return err
+}
+
+// OpenStored is OpenPredictor without what Adjust does.
+func (c Console) OpenStored(ctx context.Context, m *model.Model, choice Choice) (*model.Predictor, error) {
 	p, err := c.openClassifier(ctx, m, choice)
 	if err != nil {
 		return nil, err
@@ -59,10 +95,10 @@ func (c Console) OpenPredictor(ctx context.Context, m *model.Model, choice Choic
 	if !p.Classifier.Own() && HoldsCascade(ctx, m) {
 		c.Note("the cascade's teacher is not used, since another classifier replaces the student's own; use --head " + OwnHead + " for the cascade")
 	}
-	return p, choice.Adjust(p.Classifier)
+	return p, nil
 }
 
-// Adjust applies the Prior and the TeacherShare to a classifier, which may be nil.
+// Adjust applies the Prior, the TeacherShare and the recalls to a classifier, which may be nil.
 func (c Choice) Adjust(classifier *model.Classifier) error {
 	if c.Prior != "" && classifier == nil {
 		return usage.Errorf("--prior needs a classifier, and there is none; leave it out")
@@ -80,7 +116,23 @@ func (c Choice) Adjust(classifier *model.Classifier) error {
 	default:
 		classifier.Cascade().SetShare(*share)
 	}
-	return nil
+	return c.useRecalls(classifier)
+}
+
+func (c Choice) useRecalls(classifier *model.Classifier) error {
+	if classifier == nil && len(c.MinRecall) > 0 {
+		return usage.Errorf("--min-recall needs a classifier, and there is none; leave it out")
+	} else if classifier == nil {
+		return nil
+	}
+	switch err := classifier.UseRecalls(c.MinRecall); {
+	case err == nil:
+		return nil
+	case c.MinRecall == nil:
+		return usage.Errorf("the model has --min-recall %s, but %w; --min-recall %s does without", plain.Text(classifier.Recalls().String()), err, confidence.NoRecalls)
+	default:
+		return usage.Errorf("--min-recall: %w", err)
+	}
 }
 
 // HoldsCascade reports whether a model's folder is that of a cascade, without reading its teacher.

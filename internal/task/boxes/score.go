@@ -44,6 +44,7 @@ type scorer struct {
 	records []record // by class
 	images  int
 	groups  confidence.Groups
+	groupOf []string        // by image
 	others  map[string]bool // classes of the labels that have no logit
 	packed  bool            // an image has more objects than usualDetections
 }
@@ -91,7 +92,7 @@ func (s *scorer) Add(prediction task.Prediction, truth task.Truth) error {
 	for name := range labels {
 		s.others[name] = true
 	}
-	s.images++
+	s.images, s.groupOf = s.images+1, append(s.groupOf, truth.Group)
 	return nil
 }
 

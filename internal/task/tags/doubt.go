@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"pupil/internal/data/target"
+	"pupil/internal/learn/confidence"
 	"pupil/internal/task"
 )
 
@@ -30,7 +31,7 @@ func (t Task) Doubts(names []string, examples []task.Example) ([]task.Doubt, err
 		var missing, wrong, reasons []string
 		score := 0.0
 		for k, y := range wanted[i] {
-			otherwise := math.Abs(y - sigmoid(e.Logits[k]))
+			otherwise := math.Abs(y - confidence.Sigmoid(e.Logits[k]))
 			if !judged[k] || y == task.Unknown || otherwise < limit {
 				continue
 			}
@@ -53,7 +54,7 @@ func (t Task) Doubts(names []string, examples []task.Example) ([]task.Doubt, err
 func (t Task) Guess(names []string, logits []float64) (label string, uncertainty float64) {
 	var likely []string
 	for k, z := range logits {
-		doubt := 2 * sigmoid(-math.Abs(z))
+		doubt := 2 * confidence.Sigmoid(-math.Abs(z))
 		if uncertainty += doubt * doubt / float64(len(logits)); z >= 0 {
 			likely = append(likely, names[k])
 		}

@@ -10,6 +10,7 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/data/dataset"
 	"pupil/internal/kernel/vector"
+	"pupil/internal/learn/confidence"
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/task"
 )
@@ -22,7 +23,7 @@ func (t Task) FitHead(ctx context.Context, d *dataset.Dataset, images []int, p f
 // Blend writes the logits of the mixed probabilities.
 func (Task) Blend(logits, own, other []float32, share float64) {
 	for k, p := range own {
-		logits[k] = float32(logit(float64((1-share)*float64(p)) + float64(share*float64(other[k]))))
+		logits[k] = float32(confidence.Logit(float64((1-share)*float64(p)) + float64(share*float64(other[k]))))
 	}
 }
 
@@ -60,7 +61,7 @@ func (t Task) Fit(ctx context.Context, names, targets []string, p fewshot.Proble
 		return nil, err
 	}
 	for i, z := range h.Answers {
-		h.Answers[i] = float32(sigmoid(float64(z)))
+		h.Answers[i] = float32(confidence.Sigmoid(float64(z)))
 	}
 	for i, image := range r.Images {
 		if targets[image] != "" {
@@ -101,7 +102,7 @@ func column(matrix []float32, n, k int) []float64 {
 	return values
 }
 
-// platt fits sigmoid(slope × score + offset) to the labels that are not NaN (Platt 1999), by Newton's method. A Gaussian prior keeps the result sane
+// platt fits confidence.Sigmoid(slope × score + offset) to the labels that are not NaN (Platt 1999), by Newton's method. A Gaussian prior keeps the result sane
 // for a tag with hardly any examples. The slope stays positive, since chance alone can reverse it.
 func platt(scores, labels []float64) (slope, offset float32) {
 	const usualSlope, slopePrecision, offsetPrecision = 8.0, 1.0 / 16, 1.0 / 9
@@ -113,7 +114,7 @@ func platt(scores, labels []float64) (slope, offset float32) {
 				continue
 			}
 			x := scores[i] - 0.5
-			p := sigmoid(float64(a*x) + b)
+			p := confidence.Sigmoid(float64(a*x) + b)
 			w := float64(p * (1 - p))
 			da, db = da+float64((p-y)*x), db+(p-y)
 			aa, ab, bb = aa+float64(w*x*x), ab+float64(w*x), bb+w

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"pupil/internal/kernel/vector"
+	"pupil/internal/learn/confidence"
 )
 
 // guess replaces the labels that are NaN by probabilities from an image-text model's logits. Both are [images, n].
@@ -28,7 +29,7 @@ func guess(labels, logits []float32, n int) {
 		threshold := divide(scores)
 		for i, z := range scores {
 			if label := &labels[i*n+k]; math.IsNaN(float64(*label)) {
-				*label = float32(sigmoid(z - threshold))
+				*label = float32(confidence.Sigmoid(z - threshold))
 			}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"pupil/augment"
+	"pupil/internal/learn/confidence"
 	"pupil/internal/task"
 )
 
@@ -28,7 +29,7 @@ func (Task) Predict(out task.Outputs, o task.Options) task.Prediction {
 		if out.Calibration != nil {
 			threshold = out.Calibration[k]
 		}
-		if p.Scores[name] = sigmoid(out.Logits[k]); p.Scores[name] >= cmp.Or(o.Threshold, threshold) {
+		if p.Scores[name] = confidence.Sigmoid(out.Logits[k]); p.Scores[name] >= cmp.Or(o.Threshold, threshold) {
 			p.Tags = append(p.Tags, name)
 		}
 	}

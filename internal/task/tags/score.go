@@ -27,11 +27,12 @@ type TagScore struct {
 }
 
 type scorer struct {
-	names  []string
-	seen   [][]observation // by tag
-	images int
-	groups confidence.Groups
-	others map[string]bool // tags of the labels that have no logit
+	names   []string
+	seen    [][]observation // by tag
+	images  int
+	groups  confidence.Groups
+	groupOf []string        // by image
+	others  map[string]bool // tags of the labels that have no logit
 }
 
 // observation is a prediction of a tag whose truth is known.
@@ -70,7 +71,7 @@ func (s *scorer) Add(prediction task.Prediction, truth task.Truth) error {
 			s.others[tag] = true
 		}
 	}
-	s.images++
+	s.images, s.groupOf = s.images+1, append(s.groupOf, truth.Group)
 	return nil
 }
 

@@ -7,7 +7,6 @@ import (
 	"fmt"
 
 	"pupil/internal/base/plural"
-	"pupil/internal/base/random/elementary"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/source"
 	"pupil/internal/data/target"
@@ -84,12 +83,4 @@ func (Task) Readout(names []string, _ task.Calibration) *graph.Graph {
 	b := graph.NewBuilder(1, len(names))
 	b.Op(graph.Op{Type: graph.Sigmoid, Name: encode.Scores, In: []int{0}}, b.Values[0])
 	return b.Graph
-}
-
-func sigmoid(z float64) float64 { return 1 / (1 + elementary.Exp(-max(z, -700))) }
-
-// logit is the inverse of sigmoid, within ±14.
-func logit(p float64) float64 {
-	const least = 1e-6
-	return elementary.Log(max(p, least) / max(1-p, least))
 }

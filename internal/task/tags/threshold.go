@@ -40,7 +40,7 @@ func (t Task) Calibrate(names []string, examples []task.Example) (task.Calibrati
 		}
 		best := -1.0
 		for percent := 5; percent <= 95; percent += 5 {
-			z, positives := logit(float64(percent)/100), float64(len(yes))
+			z, positives := confidence.Logit(float64(percent)/100), float64(len(yes))
 			found, mistaken := above(yes, z, blur), above(no, z, blur)
 			if f1 := 2*found/(positives+found+mistaken) - toll*z*z/positives; f1 > best {
 				best, thresholds[k] = f1, float64(percent)/100
@@ -113,7 +113,7 @@ func (t Task) Guesser(names []string) func([]float64, task.Truth) ([]confidence.
 func (Task) Temper(c task.Calibration, temperature float64) (tempered task.Calibration) {
 	const margin = 1e-7 // keeps them from 0 and 1, also in float32
 	for _, threshold := range c {
-		tempered = append(tempered, min(1-margin, max(margin, sigmoid(logit(threshold)/temperature))))
+		tempered = append(tempered, min(1-margin, max(margin, confidence.Sigmoid(confidence.Logit(threshold)/temperature))))
 	}
 	return tempered
 }

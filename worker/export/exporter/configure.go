@@ -119,17 +119,17 @@ func (e *Exporter) plainONNX() bool { return e.target == nil && e.ending != safe
 
 // addClassifier chooses the originalHead, or else as predict does. Classes without names are numbered. Without any classifier the file gives only features.
 func (e *Exporter) addClassifier(ctx context.Context, m *model.Model, c *export.Config) error {
-	choice := inference.Choice{Head: e.Head, TeacherShare: e.TeacherShare, Prior: e.Prior}
+	choice := inference.Choice{Head: e.Head, TeacherShare: e.TeacherShare, Prior: e.Prior, MinRecall: e.MinRecall}
 	if e.Head == "" && !inference.HoldsCascade(ctx, m) {
 		choice.Head = e.originalHead(m, *c)
 	}
 	if e.task, e.head, e.cascade = tasks.Default, nil, nil; choice.Head == inference.NoHead {
 		return choice.Adjust(nil)
 	}
-	p, err := e.console.OpenPredictor(ctx, m, choice)
+	p, err := e.openPredictor(ctx, m, choice)
 	c.Model, c.Student = m.Config, m.Digest // a head can change the preparation
 	switch outputs := m.Network.Width(graph.Logits); {
-	case errors.Is(err, model.ErrNoClassifier) && (e.TeacherShare != nil || e.Prior != ""):
+	case errors.Is(err, model.ErrNoClassifier) && (e.TeacherShare != nil || e.Prior != "" || len(e.MinRecall) > 0):
 		return choice.Adjust(nil)
 	case errors.Is(err, model.ErrNoClassifier) && outputs > 0 && e.ending != safetensors: // which has all tensors in any case
 		for i := range outputs {
@@ -151,6 +151,21 @@ func (e *Exporter) addClassifier(ctx context.Context, m *model.Model, c *export.
 	}
 	c.Threshold, err = p.StoredThreshold(ctx)
 	return err
+}
+
+// openPredictor is that of the console, for a classifier that a file can hold.
+func (e *Exporter) openPredictor(ctx context.Context, m *model.Model, choice inference.Choice) (*model.Predictor, error) {
+	p, err := e.console.OpenStored(ctx, m, choice)
+	if err == nil {
+		err = choice.Overrule(e.Threshold, p.Task())
+	}
+	if err == nil {
+		err = e.console.Adjust(p, choice)
+	}
+	if err == nil && p.Classifier.Own() && p.Classifier.Confidence.Unmeasured().Bias != nil && !m.TakesBias() {
+		err = usage.Errorf("--min-recall: this network's last layer has no bias, so a file cannot hold the recall; fit a head with pupil fit-head, and calibrate that")
+	}
+	return p, err
 }
 
 // headOf is nil unless the classifier is a head.

@@ -13,6 +13,7 @@ import (
 
 	"pupil/internal/base/usage"
 	"pupil/internal/base/version"
+	"pupil/internal/learn/confidence"
 	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/net/target"
@@ -37,8 +38,9 @@ type Options struct {
 	Name      string   // of firmware's files, and the prefix of their C names; "": model
 	Threshold *float64 // the score below which the file drops answers; nil: the student's
 
-	TeacherShare *float64 // as inference.Choice has it
-	Prior        string   // likewise
+	TeacherShare *float64           // as inference.Choice has it
+	Prior        string             // likewise
+	MinRecall    confidence.Recalls // likewise
 
 	Images []string // to measure and calibrate with; nil: those of the student's run
 	Labels inference.Labels

@@ -1,0 +1,72 @@
+package evaluate
+
+import (
+	"context"
+	"fmt"
+
+	"pupil/internal/job/wire"
+	"pupil/internal/learn/confidence"
+	"pupil/internal/model"
+	"pupil/storage"
+)
+
+// operate makes the job's recalls the default of the models that the run leaves, and reports what they cost in the one that answers for it.
+// A model that has recalls keeps them, since its user may have chosen others since.
+func (e *evaluation) operate(ctx context.Context, student *model.Model, r *Report) error {
+	wanted, err := e.job.Spec.Evaluate.Recalls()
+	if err != nil || len(wanted) == 0 {
+		return err
+	}
+	models := []*model.Model{student}
+	if r.Choice != nil && r.Choice.Folder != "" {
+		best, err := model.Load(ctx, storage.Prefix(e.Run, wire.BestFolder))
+		if err != nil {
+			return err
+		}
+		models = append(models, best)
+	}
+	var refusal error
+	for _, m := range models {
+		c, err := m.Present(ctx)
+		if err != nil || c == nil {
+			return err
+		}
+		if refusal = c.CheckRecalls(wanted); refusal != nil {
+			break
+		}
+		if e.Run != nil && c.Recalls() == nil {
+			if err := m.SaveRecalls(ctx, c, wanted); err != nil {
+				return err
+			}
+		}
+		refusal = c.UseRecalls(nil)
+		r.Points = c.Points()
+	}
+	if v := r.Verdict; v != nil && refusal != nil {
+		finding := fmt.Sprintf("It cannot give the recall that was asked for: %v. Until then, it answers only with --min-recall %s, or with a recall that it can give.",
+			refusal, confidence.NoRecalls)
+		v.Findings, v.Brief, v.Caveats = append(v.Findings, finding), append(v.Brief, finding), append(v.Caveats, finding)
+	}
+	return nil
+}
+
+// auc returns that of a classifier for two classes on some images, or nil if it has other classes, or the images lack one.
+func (e *evaluation) auc(c *model.Classifier, f model.Features) *float64 {
+	var scores [2][]float32
+	if len(c.Classes) != 2 || len(e.classes) != 2 {
+		return nil
+	}
+	for i, label := range f.Labels {
+		r := f.Result(i)
+		z := c.RawLogits(r.Pooled, r.Logits)
+		if e.classes[label] == c.Classes[0] {
+			scores[0] = append(scores[0], float32(z[0]-z[1]))
+		} else {
+			scores[1] = append(scores[1], float32(z[0]-z[1]))
+		}
+	}
+	if scores[0] == nil || scores[1] == nil {
+		return nil
+	}
+	return new(confidence.AUC(scores[0], scores[1]))
+}
