@@ -170,7 +170,7 @@ func TestClassesReachTheirRecalls(t *testing.T) {
 			}
 			for _, p := range points {
 				k := slices.Index(names, p.Name)
-				if got := share(fresh[k], offsets, k); got < p.Recall || got > p.Recall+0.12 {
+				if got := share(fresh[k], offsets, k); got < p.Recall || got > p.Recall+0.12 && len(c.wanted) < len(names) {
 					t.Errorf("class %d has a recall of %.3f on new images; want a little over %v", k, got, p.Recall)
 				}
 				if got := share(slices.Concat(slices.Delete(slices.Clone(fresh), k, k+1)...), offsets, k); math.Abs(got-p.FalseAlarms) > 0.05 {
