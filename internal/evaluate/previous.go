@@ -1,6 +1,7 @@
 package evaluate
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -50,7 +51,7 @@ func (e *evaluation) compareWithPrevious(ctx context.Context, folder storage.Buc
 	if err != nil {
 		return nil, err
 	}
-	return comparison.Of(before, after)
+	return comparison.Of(before, after), nil
 }
 
 // commonImages returns the held-out images that measure the student. Without any, classifiers are compared on a sample of the training images.
@@ -78,16 +79,31 @@ func (e *evaluation) side(ctx context.Context, m *model.Model, r *confidence.Rec
 	if r != nil && r.Fits(len(c.Classes)) == nil {
 		c.Confidence = &confidence.Record{Bias: r.Bias}
 	}
-	p, side := &model.Predictor{Model: m, Classifier: c}, comparison.NewSide(c.Task(), c.Classes)
+	p := &model.Predictor{Model: m, Classifier: c}
+	side, observe := Observe(p)
 	_, err = p.Score(p.Results(ctx, images.FromNumbers(d, numbers), e.counting(len(numbers), "images")), func(a model.Answer) error {
-		if d != e.test { // the students have learned these labels
-			return side.Add(a.Prediction, task.Truth{})
+		if a.Origin.Group = e.groups[a.Sum]; d != e.test { // the students have learned these labels
+			a.Given = task.Truth{}
 		}
-		a.Given.Group = e.groups[a.Sum]
-		return side.Add(a.Prediction, a.Given)
+		return observe(a)
 	})
 	if err != nil {
 		return nil, fmt.Errorf("evaluate %s: %w", e.network, err)
 	}
 	return side, nil
+}
+
+// Observe returns a predictor's side of a comparison, and the function that adds an answer to it. Copies of an image count as one group.
+func Observe(p *model.Predictor) (*comparison.Side, func(model.Answer) error) {
+	side := comparison.NewSide(p.Task(), p.Classifier.Classes)
+	p.Options.Top = max(p.Options.Top, 2) // The AUC needs both probabilities, since the larger is often rounded to 1.
+	return side, func(a model.Answer) (err error) {
+		image := comparison.Image{Name: a.Name, Sum: a.Sum, Truth: a.Given}
+		if image.Truth.Group = cmp.Or(a.Origin.Group, a.Sum); image.Labelled() {
+			if image.Grade, err = p.Grade(a); err != nil {
+				return err
+			}
+		}
+		return side.Add(a.Prediction, image)
+	}
 }

@@ -101,6 +101,24 @@ type Plotter interface {
 	Plot(w io.Writer) error
 }
 
+// Itemiser is a Scorer that can score some of its images again, class by class. The uncertainty of a difference between two models follows from that.
+type Itemiser interface {
+	// Parts counts the i-th labelled image times[i] times, and leaves out the classes that none of them has. A score without classes is the part "".
+	// Score must have been called since the last image was added.
+	Parts(times []int) map[string]Part
+}
+
+// Part is how well one class is predicted.
+type Part struct {
+	Value float64 // the task's measure
+	Count int     // images that have the class, or its objects
+
+	// Where an answer either gives the class or does not:
+	Found  int // those of Count that are given it
+	False  int // false alarms
+	Others int // images that could have had a false alarm
+}
+
 // Calibrator is a Scorer that can fit a calibration to what it has seen. It returns nil if that is too little.
 type Calibrator interface {
 	Calibrate() Calibration

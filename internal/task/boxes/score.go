@@ -164,14 +164,38 @@ func (s *scorer) details() (d Details, objects int) {
 
 // tally counts the detections that reach their thresholds, and the right ones among them.
 func (s *scorer) tally() (found, given float64) {
+	once := s.once()
 	for _, r := range s.records {
-		for _, o := range r.outcomes {
-			if o.ignored&1 == 0 && o.printed {
-				found, given = found+float64(o.hit&1), given+1
-			}
-		}
+		right, wrong := r.tally(once)
+		found, given = found+float64(right), given+float64(right+wrong)
 	}
 	return found, given
+}
+
+// tally counts the right and the wrong detections that reach the threshold, with each image some number of times.
+func (r *record) tally(times []int) (right, wrong int) {
+	for _, o := range r.outcomes {
+		if hit := int(o.hit & 1); o.ignored&1 == 0 && o.printed {
+			right, wrong = right+times[o.image]*hit, wrong+times[o.image]*(1-hit)
+		}
+	}
+	return right, wrong
+}
+
+// Parts implements task.Itemiser. Any image can have false boxes.
+func (s *scorer) Parts(times []int) map[string]task.Part {
+	parts, images := map[string]task.Part{}, 0
+	for _, n := range times {
+		images += n
+	}
+	for _, r := range s.records {
+		if objects := r.total(times); objects > 0 {
+			p := task.Part{Value: averagePrecision(r.outcomes, 0, times, objects), Count: objects, Others: images}
+			p.Found, p.False = r.tally(times)
+			parts[r.name] = p
+		}
+	}
+	return parts
 }
 
 func (s *scorer) Score() task.Score {

@@ -1,190 +1,224 @@
-// Package comparison sets a student beside the one that it continues, on the same images and class by class.
+// Package comparison sets a new model beside an old one, on the same images and class by class, and says which is better.
+//
+// Each model's answers go into a [Side]. [Of] makes the [Table] that both update and eval --against print, and [Side.Profile] describes one model alone.
 package comparison
 
 import (
 	"cmp"
-	"fmt"
+	"maps"
 	"math"
 	"slices"
 
+	"pupil/internal/base/subset"
 	"pupil/internal/data/target"
 	"pupil/internal/task"
-	"pupil/internal/task/boxes"
-	"pupil/internal/task/classes"
-	"pupil/internal/task/masks"
-	"pupil/internal/task/tags"
 )
 
-// Share is the measure where no labels are held out: the fraction of some training images that a student assigns to a class.
-const Share = "share"
+// Measures that are not a task's own score.
+const (
+	Share       = "share" // where no labels are held out: the fraction of some training images that a student assigns to a class
+	MeanRecall  = "mean recall"
+	AUC         = "AUC"
+	Recall      = "recall"
+	FalseAlarms = "false alarms" // the share of the images without a class that are given it; for boxes, the false ones per image
+)
+
+// The values of Table.Verdict, which are about the new model.
+const (
+	Better    = "better"
+	Worse     = "worse"
+	Undecided = "undecided" // chance could explain the difference
+)
 
 // Table is the result.
 type Table struct {
 	Task    string  `json:"task"`
-	Measure string  `json:"measure"` // the name of the task's score, or Share
+	Measure string  `json:"measure"` // of All: the name of the task's score, MeanRecall or Share
 	Images  int     `json:"images"`
+	Groups  int     `json:"groups,omitempty"` // that they are in; 0: each is on its own
 	Classes []Row   `json:"classes,omitempty"`
-	Known   *Row    `json:"old_classes,omitempty"` // the classes that both students have, if the new one has more
-	All     Row     `json:"all,omitzero"`          // the old student scores 0 on a class that it lacks
-	Margin  float64 `json:"margin,omitempty"`      // of All.New
+	Known   *Row    `json:"old_classes,omitempty"` // the classes that the old model has, if the new one has more
+	All     Row     `json:"all,omitzero"`          // a model scores 0 on a class that it lacks
+	Margin  float64 `json:"margin,omitempty"`      // that of All
 
-	Unmeasured []string `json:"unmeasured,omitempty"` // classes that the held-out images say nothing about
+	Others  []Row    `json:"others,omitempty"`  // further measures of all classes
+	Recalls []Wanted `json:"recalls,omitempty"` // of the classes that have a wanted recall
 
-	// Images, for the task classes:
-	Changed int `json:"changed,omitempty"` // that get another class
-	Fixed   int `json:"fixed,omitempty"`   // that only the new student gets right
-	Broken  int `json:"broken,omitempty"`  // that only the old one does
+	Verdict string `json:"verdict,omitempty"`
+	Lead    Row    `json:"lead,omitzero"` // the row that the verdict follows from
+
+	Unmeasured []string `json:"unmeasured,omitempty"` // classes that the images say nothing about
+
+	// Images:
+	Changed int `json:"changed,omitempty"` // that get another class or, in other tasks, a clearly better or worse answer
+	Fixed   int `json:"fixed,omitempty"`   // those of them whose new answer is better
+	Broken  int `json:"broken,omitempty"`  // or worse
 }
 
-// Row has the two students' scores for one class or several.
+// Row has the two models' scores for one class or several.
 type Row struct {
-	Class string  `json:"class,omitempty"`
-	Added bool    `json:"added,omitempty"` // the old student lacks it
-	Count int     `json:"count,omitempty"` // images, or objects for boxes
-	Old   float64 `json:"old"`
-	New   float64 `json:"new"`
+	Measure string  `json:"measure,omitempty"` // "": the task's measure for one class
+	Class   string  `json:"class,omitempty"`
+	Added   bool    `json:"added,omitempty"`   // the old model lacks it
+	Dropped bool    `json:"dropped,omitempty"` // the new one does
+	Count   int     `json:"count,omitempty"`   // images, or objects for boxes
+	Old     float64 `json:"old"`
+	New     float64 `json:"new"`
+	Margin  float64 `json:"margin,omitempty"` // half the 95% interval of New - Old
 }
 
-// Side collects one student's predictions.
-type Side struct {
-	task    string
-	classes []string
-	scorer  task.Scorer
-	answers []answer // for the task classes
+// Of compares two sides on the images that both have answered for. It returns nil if there is nothing to compare.
+func Of(old, updated *Side) *Table {
+	samples, images, groups := draw(old, updated)
+	t := &Table{Task: updated.task.Name(), Measure: samples[1].measure(), Images: images}
+	if t.countChanges(Changes(old, updated)); images == 0 {
+		return t.withShares(old, updated)
+	} else if groups < images {
+		t.Groups = groups
+	}
+	all := pair{samples[0].without(none), samples[1].without(none)}
+	if len(all.old.parts)+len(all.updated.parts) == 0 {
+		return nil
+	}
+	blocks := min(groups, mostBlocks)
+	estimates := t.listClasses(old, updated, all)
+	estimates = append(estimates, t.listTotals(all)...)
+	complete(append(estimates, t.listRecalls(samples[0], samples[1], blocks)...), samples[0], samples[1], blocks)
+	t.Margin = t.All.Margin
+	t.judge()
+	return t
 }
 
-type answer struct{ given, right string }
-
-// NewSide starts on a student with some classes.
-func NewSide(t task.Task, classes []string) *Side {
-	return &Side{task: t.Name(), classes: classes, scorer: t.NewScorer()}
-}
-
-// Add counts an image. Both sides must get the same ones, in the same order.
-func (s *Side) Add(p task.Prediction, truth task.Truth) error {
-	if c, ok := p.(classes.Prediction); ok {
-		s.answers = append(s.answers, answer{c.Classes[0].Class, truth.Class})
+// listClasses adds a row for each class that the images measure, in the new model's order.
+func (t *Table) listClasses(old, updated *Side, all pair) (estimates []*estimate) {
+	if _, whole := all.updated.parts[""]; whole {
+		return nil
 	}
-	return s.scorer.Add(p, truth)
-}
-
-// Of compares two sides. It returns nil if they have seen nothing to compare.
-func Of(old, updated *Side) (*Table, error) {
-	if len(old.answers) != len(updated.answers) {
-		return nil, fmt.Errorf("the old student could read %d images and the new one %d", len(old.answers), len(updated.answers))
-	}
-	before, after := old.scorer.Score(), updated.scorer.Score()
-	t := &Table{Task: updated.task, Measure: after.Name, Images: after.Images, Margin: after.Margin, All: Row{Old: before.Value, New: after.Value}}
-	if after.Images == 0 {
-		t = &Table{Task: updated.task, Measure: Share, Images: len(updated.answers)}
-	}
-	if t.Images == 0 {
-		return nil, nil
-	}
-	t.countChanges(old.answers, updated.answers)
-	had := map[string]bool{}
-	for _, class := range old.classes {
-		had[class] = true
-	}
-	was, is := old.byClass(before), updated.byClass(after)
-	for _, class := range updated.classes {
-		a := was[class]
-		if b, measured := is[class]; measured || t.Measure == Share {
-			t.Classes = append(t.Classes, Row{Class: class, Added: !had[class], Count: b.count, Old: a.value, New: b.value})
-		} else if t.Task != target.Number {
+	had, has := set(old.classes), set(updated.classes)
+	for _, class := range subset.Without(slices.Concat(updated.classes, old.classes, slices.Sorted(maps.Keys(all.updated.parts))), nil) {
+		if _, count := all.difference(valueOf(class)); count > 0 {
+			t.Classes = append(t.Classes, Row{Class: class, Added: !had[class], Dropped: !has[class], Count: count})
+		} else if has[class] {
 			t.Unmeasured = append(t.Unmeasured, class)
 		}
 	}
-	if t.Measure != Share && t.Classes != nil {
-		t.All = t.mean(t.Classes)
-		if known := slices.DeleteFunc(slices.Clone(t.Classes), func(r Row) bool { return r.Added }); len(known) > 0 && len(known) < len(t.Classes) {
-			t.Known = new(t.mean(known))
-		}
+	for i, r := range t.Classes {
+		estimates = append(estimates, &estimate{row: &t.Classes[i], terms: []term{valueOf(r.Class)}})
 	}
-	return t, nil
+	return estimates
 }
 
-func (t *Table) countChanges(old, updated []answer) {
-	for i, a := range updated {
-		if a.given == old[i].given {
-			continue
+// listTotals adds the rows for all classes. A classifier is judged by its mean recall if the classes are uneven, since a high accuracy can then hide that
+// the small ones are missed.
+func (t *Table) listTotals(all pair) []*estimate {
+	if t.Classes == nil {
+		t.All = Row{Measure: t.Measure, Count: t.Images}
+		return []*estimate{{row: &t.All, terms: []term{valueOf("")}}}
+	}
+	if t.Task == target.Classes && uneven(all.updated.parts) {
+		t.Measure, t.Others = MeanRecall, []Row{{Measure: t.Measure}}
+	}
+	estimates := []*estimate{t.total(&t.All, t.Measure, t.Classes)}
+	if known := slices.DeleteFunc(slices.Clone(t.Classes), func(r Row) bool { return r.Added }); len(known) > 0 && len(known) < len(t.Classes) {
+		t.Known = new(Row)
+		estimates = append(estimates, t.total(t.Known, t.Measure, known))
+	}
+	if all.old.auc.Count > 0 && all.updated.auc.Count > 0 {
+		t.Others = append(t.Others, Row{Measure: AUC})
+	}
+	for i, r := range t.Others {
+		estimates = append(estimates, t.total(&t.Others[i], r.Measure, t.Classes))
+	}
+	return estimates
+}
+
+// total makes a row that of a measure over some classes.
+func (t *Table) total(row *Row, measure string, of []Row) *estimate {
+	var classes []string
+	for _, r := range of {
+		if classes = append(classes, r.Class); t.Task == target.Classes || t.Task == target.Boxes { // Otherwise an image has several classes.
+			row.Count += r.Count
 		}
-		t.Changed++
-		switch a.right {
-		case a.given:
+	}
+	switch row.Measure = measure; {
+	case measure == AUC:
+		return &estimate{row: row, terms: []term{aucOf}}
+	case t.Task == target.Classes && measure != MeanRecall:
+		return &estimate{row: row, terms: []term{accuracyOn(classes)}}
+	}
+	return &estimate{row: row, terms: each(classes, valueOf)}
+}
+
+// uneven reports whether one class has half as many images again as another.
+func uneven(parts map[string]task.Part) bool {
+	least, most := math.MaxInt, 0
+	for _, p := range parts {
+		least, most = min(least, p.Count), max(most, p.Count)
+	}
+	return len(parts) > 1 && 2*most >= 3*least
+}
+
+// withShares returns the table for images without labels, or nil if the models are no classifiers.
+func (t *Table) withShares(old, updated *Side) *Table {
+	if t.Measure, t.Images = Share, len(updated.images); t.Images == 0 || t.Task != target.Classes || len(updated.labelled()) > 0 {
+		return nil
+	}
+	given := func(s *Side) map[string]int {
+		counts := map[string]int{}
+		for _, m := range s.images {
+			counts[m.given]++
+		}
+		return counts
+	}
+	had, was, is := set(old.classes), given(old), given(updated)
+	for _, class := range updated.classes {
+		t.Classes = append(t.Classes, Row{Class: class, Added: !had[class], Old: share(was[class], len(old.images)), New: share(is[class], t.Images)})
+	}
+	return t
+}
+
+func set(names []string) map[string]bool {
+	has := make(map[string]bool, len(names))
+	for _, name := range names {
+		has[name] = true
+	}
+	return has
+}
+
+// Change is an image that the two models answer differently.
+type Change struct {
+	Name, Sum string
+	Old, New  task.Grade
+}
+
+// Gain is how much more of the new answer is right, from -1 to 1.
+func (c Change) Gain() float64 { return c.New.Right - c.Old.Right }
+
+// Changes lists the images that get another class or, in other tasks, a clearly better or worse answer. The largest changes come first.
+func Changes(old, updated *Side) (changes []Change) {
+	const clearly = 0.1 // of an answer
+	before := map[[2]string]seen{}
+	for _, m := range old.images {
+		before[m.key()] = m
+	}
+	for _, m := range updated.images {
+		was, both := before[m.key()]
+		if c := (Change{m.Name, m.Sum, was.Grade, m.Grade}); both && (m.given != was.given || math.Abs(c.Gain()) >= clearly) {
+			changes = append(changes, c)
+		}
+	}
+	slices.SortStableFunc(changes, func(a, b Change) int {
+		return cmp.Or(cmp.Compare(math.Abs(b.Gain()), math.Abs(a.Gain())), cmp.Compare(b.Old.Confidence+b.New.Confidence, a.Old.Confidence+a.New.Confidence))
+	})
+	return changes
+}
+
+func (t *Table) countChanges(changes []Change) {
+	for _, c := range changes {
+		if t.Changed++; c.Gain() > 0 {
 			t.Fixed++
-		case old[i].given:
+		} else if c.Gain() < 0 {
 			t.Broken++
 		}
 	}
-}
-
-type part struct {
-	value float64
-	count int
-}
-
-// byClass takes a side's score apart.
-func (s *Side) byClass(score task.Score) map[string]part {
-	parts := map[string]part{}
-	switch details := score.Details.(type) {
-	case []tags.TagScore:
-		for _, t := range details {
-			parts[t.Tag] = part{t.AveragePrecision, t.Images}
-		}
-	case []masks.ClassScore:
-		for _, c := range details {
-			parts[c.Class] = part{value: c.IoU}
-		}
-	case boxes.Details:
-		for _, c := range details.Classes {
-			parts[c.Class] = part{c.AP50, c.Objects}
-		}
-	}
-	images, right := map[string]int{}, map[string]int{}
-	for _, a := range s.answers {
-		images[cmp.Or(a.right, a.given)]++
-		if a.given == a.right {
-			right[a.right]++
-		}
-	}
-	for class, n := range images {
-		parts[class] = part{float64(right[class]) / float64(n), n}
-		if score.Images == 0 {
-			parts[class] = part{value: float64(n) / float64(len(s.answers))}
-		}
-	}
-	return parts
-}
-
-// mean combines rows as the task's score does: accuracy counts each image once, and the others each class.
-func (t *Table) mean(rows []Row) (all Row) {
-	total := 0.0
-	for _, r := range rows {
-		weight := 1.0
-		if t.Task == target.Classes {
-			weight = float64(r.Count)
-		}
-		if t.Task != target.Tags { // whose images overlap
-			all.Count += r.Count
-		}
-		all.Old, all.New, total = all.Old+weight*r.Old, all.New+weight*r.New, total+weight
-	}
-	all.Old, all.New = all.Old/total, all.New/total
-	return all
-}
-
-// gain is positive if the new student is better, negative if it is worse, and 0 if chance could explain the difference.
-func (t *Table) gain() float64 {
-	gain, noise := t.All.New-t.All.Old, t.Margin
-	switch t.Task {
-	case target.Number: // whose score is an error
-		gain = -gain
-	case target.Classes: // McNemar's test at 5%, with Edwards' correction
-		gain, noise = float64(t.Fixed-t.Broken), 1+1.96*math.Sqrt(float64(t.Fixed+t.Broken))
-	}
-	if math.Abs(gain) <= noise || t.Images < 2 {
-		return 0
-	}
-	return gain
 }

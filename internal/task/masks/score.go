@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/base/subset"
 	"pupil/internal/data/target"
 	"pupil/internal/learn/confidence"
 	"pupil/internal/task"
@@ -28,6 +29,7 @@ type ClassScore struct {
 type scorer struct {
 	names  []string
 	images [][]tally // by class
+	scored []bool    // for each labelled image, whether it is among those
 	groups confidence.Groups
 	others map[string]bool // classes of the labels that have no logit
 }
@@ -68,7 +70,8 @@ func (s *scorer) Add(prediction task.Prediction, truth task.Truth) error {
 			tallies[k].both++
 		}
 	}
-	if slices.ContainsFunc(tallies, func(t tally) bool { return t.labelled > 0 }) {
+	known := slices.ContainsFunc(tallies, func(t tally) bool { return t.labelled > 0 })
+	if s.scored = append(s.scored, known); known {
 		s.names, s.images = p.Classes, append(s.images, tallies)
 		s.groups.Add(truth.Group, meanIoU(tallies))
 	}
@@ -85,6 +88,22 @@ func (s *scorer) total(times []int) []tally {
 		}
 	}
 	return sums
+}
+
+// Parts implements task.Itemiser.
+func (s *scorer) Parts(times []int) map[string]task.Part {
+	times = subset.Pick(times, subset.Where(len(times), func(i int) bool { return s.scored[i] }))
+	parts := map[string]task.Part{}
+	for k, t := range s.total(times) {
+		images := 0
+		for i, tallies := range s.images {
+			images += times[i] * int(min(1, tallies[k].labelled))
+		}
+		if images > 0 {
+			parts[s.names[k]] = task.Part{Value: t.iou(), Count: images}
+		}
+	}
+	return parts
 }
 
 func meanIoU(tallies []tally) float64 {

@@ -79,6 +79,19 @@ func (s *scorer) Score() task.Score {
 	return score
 }
 
+// Parts implements task.Itemiser.
+func (s *scorer) Parts(times []int) map[string]task.Part {
+	var all task.Part
+	for i, p := range s.predictions {
+		all.Value, all.Count = all.Value+float64(float64(times[i])*math.Abs(p.Value-s.truths[i])), all.Count+times[i]
+	}
+	if all.Count == 0 {
+		return nil
+	}
+	all.Value /= float64(all.Count)
+	return map[string]task.Part{"": all}
+}
+
 // furthest returns the indices of the largest tenth of some distances. Equal ones are taken together, or not at all.
 func furthest(distances []float64) []int {
 	limit := slices.Sorted(slices.Values(distances))[len(distances)-1-len(distances)/10]

@@ -120,25 +120,45 @@ func (s *scorer) Score() task.Score {
 	return score
 }
 
+// Parts implements task.Itemiser, for images that count at most once.
+func (s *scorer) Parts(times []int) map[string]task.Part {
+	parts, counts := map[string]task.Part{}, func(o observation) bool { return times[o.image] > 0 }
+	for k, ranked := range s.seen {
+		p := tally(ranked, counts)
+		if p.Count > 0 && p.Others > 0 {
+			p.Value, _ = averagePrecision(ranked, counts)
+			parts[s.names[k]] = p
+		}
+	}
+	return parts
+}
+
+// tally counts the right and the wrong answers among the observations that keep accepts.
+func tally(seen []observation, keep func(observation) bool) (p task.Part) {
+	for _, o := range seen {
+		if !keep(o) {
+			continue
+		}
+		images, given := &p.Others, &p.False
+		if o.has {
+			images, given = &p.Count, &p.Found
+		}
+		if *images++; o.given {
+			*given++
+		}
+	}
+	return p
+}
+
 // scoreTag takes the observations from the highest score to the lowest.
 func scoreTag(name string, ranked []observation) TagScore {
-	t, found, given := TagScore{Tag: name}, 0.0, 0.0
-	for _, o := range ranked {
-		if o.has {
-			t.Images++
-		}
-		if o.given {
-			given++
-		}
-		if o.has && o.given {
-			found++
-		}
+	all := func(observation) bool { return true }
+	p := tally(ranked, all)
+	t := TagScore{Tag: name, Images: p.Count, Recall: float64(p.Found) / float64(max(1, p.Count))}
+	if given := p.Found + p.False; given > 0 {
+		t.Precision = new(float64(p.Found) / float64(given))
 	}
-	if given > 0 {
-		t.Precision = new(found / given)
-	}
-	t.Recall = found / float64(max(1, t.Images))
-	t.AveragePrecision, _ = averagePrecision(ranked, func(observation) bool { return true })
+	t.AveragePrecision, _ = averagePrecision(ranked, all)
 	return t
 }
 
