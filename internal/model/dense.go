@@ -257,5 +257,5 @@ func (c *Classifier) PredictMap(m *task.Map, o task.Options) task.Prediction {
 	if c.finder != nil {
 		return c.finder.Predict(m, o)
 	}
-	return c.Task().Predict(task.Outputs{Names: c.Classes, Map: m, Calibration: c.Untempered}, o)
+	return c.Task().Predict(task.Outputs{Names: c.Classes, Map: m, Calibration: c.Calibration()}, o)
 }
