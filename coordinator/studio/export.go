@@ -19,6 +19,7 @@ import (
 	"pupil/internal/data/splitname"
 	"pupil/internal/job/wire"
 	"pupil/internal/learn/featurecache"
+	"pupil/internal/model"
 	"pupil/internal/net/target"
 	"pupil/internal/zoo/weights"
 )
@@ -211,7 +212,15 @@ func renameClasses(ctx context.Context, folder string, n names) error {
 			return err
 		}
 	}
-	return nil
+	m, err := model.Open(ctx, folder)
+	if err != nil {
+		return err
+	}
+	record, err := m.OwnConfidence(ctx)
+	if err != nil || record.Unmeasured().MinRecall == nil {
+		return err
+	}
+	return m.SaveConfidence(ctx, record.Renamed(before.Config.Classes, config.Classes))
 }
 
 // zipped packs a folder.

@@ -78,6 +78,8 @@ func (s *Studio) routes() map[string]route {
 		"GET /students/{n}":            s.student,
 		"GET /students/{n}/about/{id}": s.aboutExport,
 		"POST /students/{n}/best":      s.chooseModel,
+		"GET /students/{n}/recall":     s.recall,
+		"POST /students/{n}/recall":    s.chooseRecall,
 		"POST /students/show":          s.deciding(s.show),
 		"POST /students/remove":        s.deciding(s.removeStudent),
 		"GET /mistakes/{n}":            s.mistakes,

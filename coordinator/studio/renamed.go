@@ -26,6 +26,16 @@ func ownNames(classes []string) names {
 
 func (n names) now(class string) string { return cmp.Or(n[class], class) }
 
+// own is the inverse of now.
+func (n names) own(name string) string {
+	for class, now := range n {
+		if now == name {
+			return class
+		}
+	}
+	return name
+}
+
 // names returns those of a training; none for one that is not prepared yet.
 func (p *Project) names(number int) (names, error) {
 	n := names{}

@@ -58,6 +58,14 @@ func (c *Classifier) operate(wanted confidence.Recalls) (err error) {
 	return nil
 }
 
+// PointsAt says what some recalls would cost a classifier for classes, and leaves it as it is.
+func (c *Classifier) PointsAt(wanted confidence.Recalls) (points []confidence.Point, err error) {
+	if err = c.CheckRecalls(wanted); err == nil && len(wanted) > 0 {
+		_, points, err = c.Confidence.Offsets(c.Classes, wanted, c.gap())
+	}
+	return points, err
+}
+
 // CheckRecalls refuses recalls that mean nothing for the classifier's task or its classes.
 func (c *Classifier) CheckRecalls(wanted confidence.Recalls) error {
 	if len(wanted) > 0 && !task.TakesRecalls(c.Task()) {

@@ -87,6 +87,9 @@ func TestMinRecallEverywhere(t *testing.T) {
 		}
 	}
 
+	exportOf(t, model, "--out", kept, "--rename=Shirt=Hemd")
+	predictSays(t, "to catch 90% of Hemd", kept, checked)
+
 	url, end := serving(t, model)
 	response, err := http.Post(url+"/v1/predict?explain=true&explain_class=Bag", "image/png", bytes.NewReader(read(t, filepath.Join(checked, "Coat", "10.png"))))
 	succeeds(t, err)

@@ -1,7 +1,7 @@
 // The score of a training's checkpoints, over its steps.
 import { percent } from "/studio/words.js";
 
-function shape(name, attributes, text = "") {
+export function shape(name, attributes, text = "") {
   const e = document.createElementNS("http://www.w3.org/2000/svg", name);
   for (const [key, value] of Object.entries(attributes)) e.setAttribute(key, value);
   e.textContent = text;

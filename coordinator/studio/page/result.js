@@ -7,6 +7,7 @@ import { change, open } from "/studio/board.js";
 import { drawChoice } from "/studio/choice.js";
 import { ofStudent, ofTeacher, starred } from "/studio/figures.js";
 import { plainly } from "/studio/messages.js";
+import { drawTradeoff } from "/studio/recall.js";
 import { act, state, watch } from "/studio/state.js";
 import { watchStudents } from "/studio/students.js";
 import { part } from "/studio/task.js";
@@ -167,6 +168,7 @@ watchStudents((all, r) => {
   say(get("kept"), note);
   table(all, r);
   drawChoice(r);
+  drawTradeoff(r);
   inUse = r;
   drawPair();
   recall(part()?.byClass(r) ?? (r.classes ?? []).map((c) => ({ class: c.class, share: c.right / c.of, text: `${whole(c.right)} of ${whole(c.of)}` })));

@@ -103,6 +103,17 @@ func (c Curve) FalseAlarms(threshold float64) float64 {
 	return share
 }
 
+// ROC returns the corners of the receiver operating characteristic, as false alarms and recall, from the highest threshold to the lowest.
+func (c Curve) ROC() [][2]float64 {
+	const most = 200
+	corners := [][2]float64{{0, 0}}
+	for _, score := range slices.Backward(subset.Spread(c.Positive, most)) {
+		alarms := c.FalseAlarms(float64(score))
+		corners = append(corners, [2]float64{alarms, corners[len(corners)-1][1]}, [2]float64{alarms, c.Recall(float64(score))})
+	}
+	return append(corners, [2]float64{c.FalseAlarms(math.Inf(-1)), c.Recall(math.Inf(-1))})
+}
+
 // AUC is the area under the ROC curve: the chance that a positive example scores higher than a negative one. Both must have scores, in any order.
 func AUC(positive, negative []float32) float64 {
 	sorted, halves := slices.Sorted(slices.Values(negative)), 0

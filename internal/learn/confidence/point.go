@@ -160,3 +160,18 @@ func (r *Record) Inherited() *Record {
 	inherited.Rows, inherited.Curves = nil, nil
 	return &inherited
 }
+
+// Renamed returns the record, which may be nil, after some classes have been given other names.
+func (r *Record) Renamed(before, after []string) *Record {
+	if r == nil || r.MinRecall == nil {
+		return r
+	}
+	renamed := *r
+	renamed.MinRecall = Recalls{}
+	for k, name := range before {
+		if recall, has := r.MinRecall[name]; has {
+			renamed.MinRecall[after[k]] = recall
+		}
+	}
+	return &renamed
+}

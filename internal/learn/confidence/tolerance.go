@@ -54,7 +54,7 @@ func (c Curve) limit(recall float64) (float64, error) {
 	effect, objects := max(1, c.Effect), c.PerImage != nil
 	worth := float64(c.Examples()) / effect
 	allowed := misses(worth, recall)
-	rank := int(float64(allowed)*effect) - c.Missed
+	rank := int(float64(allowed+1)*effect) - 1 - c.Missed // that of the first example to find, among those with a score
 	switch {
 	case c.Examples() < Least(recall, objects) || allowed < 0 && objects:
 		return 0, fmt.Errorf("a recall of %s takes about %d held-out examples of %.80q, and there are %d; label more, and run pupil calibrate on them",

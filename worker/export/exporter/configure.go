@@ -194,6 +194,9 @@ func (e *Exporter) setThreshold(c *export.Config) error {
 func (e *Exporter) renameClasses(c *export.Config) (classifier string, _ error) {
 	named := e.task.Export(c.Classes(), c.Calibration).NamesKey != ""
 	classes, err := rename(c.Classes(), e.Rename)
+	if err == nil {
+		c.Confidence = c.Confidence.Renamed(c.Classes(), classes)
+	}
 	switch {
 	case !named && len(e.Rename) > 0:
 		return "", inference.Inapplicable("rename", e.task.Name())

@@ -120,6 +120,18 @@ const steps = {
 
   faults: () => faults,
 
+  // recall trains a student for two classes, and chooses how much of the rarer one it catches.
+  async recall({ url }) {
+    await open(url);
+    await train("random");
+    await page.waitForSelector("#tradeoff:not([hidden])");
+    await page.locator("#share").fill("80");
+    await page.click("#use-recall");
+    await page.waitForSelector("#drop-recall:not([hidden])");
+    await inspect("recall");
+    return texts("#tradeoff p");
+  },
+
   // broken uploads a folder, and closes the page when some pictures are there.
   async broken({ url, pictures, after }) {
     await open(url);
