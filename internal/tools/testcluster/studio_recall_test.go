@@ -27,11 +27,8 @@ func TestStudioRecall(t *testing.T) {
 	page.step(map[string]any{"step": "recall", "url": url}, &says)
 	page.close()
 
-	students, _ := filepath.Glob(filepath.Join(project, "*", "*", "run", "student"))
-	if len(students) != 1 {
-		t.Fatalf("the project has the students %q", students)
-	}
-	out, err := exec.CommandContext(t.Context(), testcluster.Build(t).Worker, "predict", students[0], filepath.Join(images, "test", "4")).CombinedOutput()
+	student := filepath.Join(project, "training-1", "run", "student")
+	out, err := exec.CommandContext(t.Context(), testcluster.Build(t).Worker, "predict", student, filepath.Join(images, "test", "4")).CombinedOutput()
 	cost := strings.TrimSuffix(strings.ToLower(says[0]), ".")
 	if err != nil || !strings.HasPrefix(cost, "to catch 80% of coat, expect ") || !strings.Contains(string(out), cost) {
 		t.Errorf("the page says %q, and predict %s%v", says, out, err)
