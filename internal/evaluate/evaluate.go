@@ -81,6 +81,7 @@ type Config struct {
 	Place string // of the run, as its user names it
 
 	Brief  bool    // measure only what the verdict needs; see job.Evaluate
+	NoKNN  bool    // leave out the k-NN accuracies, which no verdict needs
 	Shares *Shares // what other workers have computed; nil: nothing
 	Stored bool    // the job's teacher.store is within reach, and has features that need not be computed again
 
@@ -409,10 +410,12 @@ func (e *evaluation) measure(ctx context.Context, network *model.Model, n job.Sa
 	if m.covered = len(m.training.Labels) > 0 && e.plan.Covers(n, len(e.classes)); !m.covered {
 		return m, nil
 	}
-	v := e.job.Spec.Evaluate
-	m.knn = new(float64)
-	e.report("nearest neighbours")
-	if *m.knn, err = model.KNN(m.training, m.test, min(v.Neighbors, len(m.training.Labels)), v.Temperature, e.Threads); err != nil || e.Brief {
+	if v := e.job.Spec.Evaluate; !e.NoKNN {
+		m.knn = new(float64)
+		e.report("nearest neighbours")
+		*m.knn, err = model.KNN(m.training, m.test, min(v.Neighbors, len(m.training.Labels)), v.Temperature, e.Threads)
+	}
+	if err != nil || e.Brief {
 		return m, err
 	}
 	m.probe, err = e.probe(m)

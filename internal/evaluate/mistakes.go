@@ -144,22 +144,28 @@ func (e *evaluation) overlays(ctx context.Context, p *model.Predictor, d *datase
 		return nil, nil
 	}
 	err = p.Results(ctx, images.FromNumbers(d, numbers), model.StreamConfig{SkipBroken: true, Encoded: true, Threads: e.Threads}).Each(func(r model.Result) error {
-		if r.Broken != nil {
-			return nil
-		}
-		img, _, err := p.Model.View().Decode(augment.Interpolated, r.Encoded, 3, p.Model.MaxPixels)
-		if err == nil && labelled {
-			var labels overlay.Picture
-			labels, err = overlay.Labels(img, p.Task().Name(), r.Target, p.Classifier.Classes)
-			cells = append(cells, overlay.Cell{Title: classname.OwnName(r.Name) + ", labelled", Picture: labels})
-		}
-		if err != nil {
-			return fmt.Errorf("draw %s: %w", r.Name, err)
-		}
-		cells = append(cells, overlay.Cell{Title: classname.OwnName(r.Name) + ", predicted", Picture: p.Predict(r).(overlay.Subject).Picture(img, overlay.CellSide)})
-		return nil
+		own, err := Overlays(p, r, labelled)
+		cells = append(cells, own...)
+		return err
 	})
 	return cells, err
+}
+
+// Overlays draws the masks or boxes of a result over its Encoded image, after its label if that is asked for. A broken image has none.
+func Overlays(p *model.Predictor, r model.Result, labelled bool) (cells []overlay.Cell, err error) {
+	if r.Broken != nil {
+		return nil, nil
+	}
+	img, _, err := p.Model.View().Decode(augment.Interpolated, r.Encoded, 3, p.Model.MaxPixels)
+	if err == nil && labelled {
+		var labels overlay.Picture
+		labels, err = overlay.Labels(img, p.Task().Name(), r.Target, p.Classifier.Classes)
+		cells = append(cells, overlay.Cell{Title: classname.OwnName(r.Name) + ", labelled", Picture: labels})
+	}
+	if err != nil {
+		return nil, fmt.Errorf("draw %s: %w", r.Name, err)
+	}
+	return append(cells, overlay.Cell{Title: classname.OwnName(r.Name) + ", predicted", Picture: p.Predict(r).(overlay.Subject).Picture(img, overlay.CellSide)}), nil
 }
 
 // save writes a file into the run, and returns where it lies, for its user; "": there is no run to write to.

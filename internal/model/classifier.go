@@ -121,6 +121,13 @@ func (c *Classifier) Knows(classes []string) bool {
 	return !slices.ContainsFunc(classes, func(name string) bool { return !known[name] })
 }
 
+// Rename gives the classes other names, in their order.
+func (c *Classifier) Rename(names []string) {
+	if c.Classes = names; c.cascade != nil {
+		c.cascade.Teacher.Classifier.Rename(names)
+	}
+}
+
 // Task says what the classifier's outputs mean.
 func (c *Classifier) Task() task.Task { return cmp.Or(c.task, tasks.Default) }
 

@@ -17,6 +17,7 @@ import (
 	"pupil/internal/evaluate"
 	"pupil/internal/job"
 	"pupil/internal/model/inference"
+	"pupil/internal/task/comparison"
 	"pupil/worker/evaluation"
 )
 
@@ -28,6 +29,8 @@ type evalRequest struct {
 	brief           bool
 	html, teacher   string
 	jobFile         string
+	against         string
+	trial           evaluation.Trial
 	best            job.Evaluate // only its Best and limits
 	train, test     []string
 	life            func(context.Context, *cobra.Command) context.Context
@@ -37,30 +40,34 @@ func evalCommand() *cobra.Command {
 	var j evalRequest
 	cmd := &cobra.Command{
 		Use:   "eval RUN|STUDENT",
-		Short: "Evaluate a student and compare it with its teacher",
-		Long: "Eval measures how well a student's pooled features separate the classes. Given the folder or URL of a finished\n" +
-			"RUN, it reports k-NN and linear probe accuracy on the held-out images for the teacher, the student before\n" +
-			"training, and the trained student.\n\n" +
-			"For tags, a number, masks or boxes it reports the student's score on the held-out images instead.\n\n" +
-			"The full evaluation adds k-NN for several k, the model's own classifier, confusions, retrieval, pair\n" +
-			"verification, clustering, and robustness to rotation, occlusion and brightness at five strengths. It runs with\n" +
-			"--full or --html, or when you give a STUDENT folder with your own --train and --test images.\n\n" +
-			"--html writes a self-contained report. It starts with the student's accuracy, weakest classes, misclassified\n" +
-			"images and confusion matrix, followed by all other results and plots. For a RUN of another task, it has the score\n" +
-			"and the worst mistakes.\n\n" +
-			"--train and --test take labelled images as paths or URLs. Of a dataset with splits, each takes its own.\n" + layoutsHelp + cacheHelp,
-		Example: "  pupil eval runs/fashion-20260102-150405 --json\n" +
-			"  pupil eval runs/fashion-20260102-150405 --html report.html\n" +
+		Short: "Measure a model, or say which of two to ship",
+		Long: "Eval measures the student of a finished RUN on its held-out images, and compares it with its teacher. With --test,\n" +
+			"it measures any model on your own labelled images instead. For two classes it also gives the AUC.\n\n" +
+			"With --against, it compares the model with an old one on the --test images that neither has learned, and says which\n" +
+			"to ship. It prints each class, the difference with its 95% margin, the time per image and the size. Uneven classes\n" +
+			"are judged by their mean recall. Networks without a classifier are compared by how well they tell identities apart.\n\n" +
+			"For a network without a classifier, eval reports how well its features separate the classes. The full evaluation\n" +
+			"has k-NN for several k, a linear probe, retrieval, pair verification, clustering, and robustness to rotation,\n" +
+			"occlusion and brightness at five strengths. Such a network gets it with --html, or with --train and --test. A\n" +
+			"classifier gets it only with --full.\n\n" +
+			"--html writes a self-contained report with the score, the weakest classes and the worst mistakes. For two classes\n" +
+			"it draws recall against false alarms. With --against, it shows the images whose answers have changed.\n\n" +
+			"--train and --test take labelled images as paths or URLs. Of a dataset with splits, each takes its own.\n" + layoutsHelp + cacheHelp + "\n\n" +
+			"Exit codes: 0 the model was measured and is not clearly worse than that of --against, 4 it is clearly worse,\n" +
+			"1 the evaluation failed, 2 usage error.",
+		Example: "  pupil eval flowers --html report.html\n" +
+			"  pupil eval flowers --test new-photos/ --json\n" +
+			"  pupil eval flowers-2 --against flowers --test new-photos/ --html changes.html\n" +
 			"  pupil eval flowers --best --max-ms 100\n" +
-			"  pupil eval runs/one/student --train photos/ --test held-out/ --teacher models/resnet50 --html report.html",
+			"  pupil eval flowers/student --train photos/ --test held-out/ --teacher models/resnet50 --full",
 		Args: config.Args(1, "the folder of a run or of a student"),
 		RunE: func(cmd *cobra.Command, args []string) error { return j.run(cmd, args[0]) },
 	}
 	j.life = endWithStdin(cmd)
 	j.flags(cmd)
 	f := cmd.Flags()
-	f.BoolVar(&j.full, "full", false, "run the full evaluation on a RUN")
-	f.Bool("corruptions", true, "include robustness to corruptions in the full evaluation; for a transformer, only if this flag is given")
+	f.BoolVar(&j.full, "full", false, "also measure the features by k-NN, retrieval, verification and clustering, and their robustness")
+	f.Bool("corruptions", true, "include robustness to corruptions in the full evaluation; for a transformer, or in a shorter evaluation\nwith --train or --html, only if this flag is given")
 	f.BoolVar(&j.write, "write", false, "add the files that pupil run writes but a cluster does not: a classifier for the student, if it\n"+
 		"has none, and "+evaluate.MistakesFile+" with its worst mistakes; for masks and boxes, a sheet of predictions and the\n"+
 		"boxes' threshold")
@@ -69,6 +76,12 @@ func evalCommand() *cobra.Command {
 	f.StringVar(&j.html, "html", "", "write an HTML report to this file: accuracy, weakest classes, mistakes and all other results")
 	f.StringArrayVar(&j.train, "train", nil, "labelled images to fit the classifiers on (repeatable)")
 	f.StringArrayVar(&j.test, "test", nil, "labelled images to evaluate on (repeatable)")
+	f.StringVar(&j.against, "against", "", "old model to compare with on the --test images; the exit code is 4 if the new one is clearly worse")
+	f.StringVar(&j.trial.Groups, "groups", "", "count the --test images of one patient, part or day as a group, and leave out the groups that were learned:\n"+
+		"a column of a table, a regular expression on the path with the group in parentheses, or none (default: as in training)")
+	f.StringArrayVar(&j.trial.Rename, "rename", nil, "with --against, a class that the new model calls differently: OLD=NEW (repeatable)")
+	f.BoolVar(&j.trial.Identities, "identities", false, "with --against, compare the features as a gallery uses them: each image gets the label of the nearest other\n"+
+		"(default: if a model has no classifier)")
 	f.StringVar(&j.jobFile, "job", "", "job file with the current location of the RUN's images and teacher, if they have moved")
 	f.StringVar(&j.teacher, "teacher", "", "folder or URL of a teacher to compare with (default: the run's)")
 	config.BestFlag(f, &j.best.Best, "as --write, and replace RUN/best by the most accurate model within --max-ms and --max-mb, or else the cheapest\n"+
@@ -84,37 +97,37 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 	if err != nil {
 		return err
 	}
-	comparer := evaluation.Comparer{Runner: runner, Teacher: j.teacher, HTML: j.html, JSON: j.json, Corruptions: given(cmd, "corruptions", cmd.Flags().GetBool)}
+	comparer := evaluation.Comparer{Runner: runner, Teacher: j.teacher, HTML: j.html, JSON: j.json, Full: j.full, Corruptions: given(cmd, "corruptions", cmd.Flags().GetBool)}
 	comparer.TeacherShare = given(cmd, "teacher-share", cmd.Flags().GetFloat64)
 	if j.html != "" && !inference.IsFolder(filepath.Dir(j.html)) {
 		return config.Usagef("--html is %q, but the folder %s does not exist; create it, or choose another", j.html, filepath.Dir(j.html))
 	}
-	if err := cmp.Or(j.checkBest(), inference.CheckRewritable("--html", j.html, inference.IsReport)); err != nil {
+	if err := cmp.Or(j.checkBest(), j.checkTest(cmd), inference.CheckRewritable("--html", j.html, inference.IsReport)); err != nil {
 		return err
 	}
 	cmd.SetContext(j.life(cmd.Context(), cmd))
+	if j.trial.Runner, j.trial.Choice, j.trial.HTML, j.trial.JSON = runner, comparer.Choice, j.html, j.json; j.test != nil && j.train == nil {
+		return j.try(cmd, from)
+	}
 	folder, err := console(cmd).OpenFolder(cmd.Context(), from)
 	if err != nil {
 		return err
 	}
 	switch isRun, err := evaluate.IsRun(cmd.Context(), folder); {
-	case len(j.train)+len(j.test) > 0:
-		if len(j.train) == 0 || len(j.test) == 0 || slices.Contains(j.test, "-") {
-			return config.Usagef("--train and --test are both required, and neither can be standard input")
-		}
+	case j.train != nil:
 		m, err := openLikeHead(cmd, from)
 		if err != nil {
 			return err
 		}
 		return comparer.Model(cmd.Context(), m, from, j.train, j.test)
 	case !isRun:
-		return config.Usagef("%s is not a run: %w; to evaluate a model, give images with --train and --test", from, err)
+		return config.Usagef("%s is not a run: %w; to evaluate a model, give labelled images with --test", from, err)
 	case err != nil:
 		return err
 	case cmd.Flags().Changed("size"):
-		return config.Usagef("%s is a run, whose job sets the images and their size; remove --size, or give other images with --train and --test", from)
+		return config.Usagef("%s is a run, whose job sets the images and their size; remove --size, or give other images with --test", from)
 	case comparer.TeacherShare != nil:
-		return config.Usagef("--teacher-share is for a cascade, but %s is a run; give the folder %[1]s/best, with --train and --test", from)
+		return config.Usagef("--teacher-share is for a cascade, but %s is a run; give the folder %[1]s/best, with --test", from)
 	case runner.Faces.Wanted != nil:
 		runner.Note("--faces is ignored: a run is measured on its images as they were packed")
 	}
@@ -144,6 +157,48 @@ func (j *evalRequest) checkBest() error {
 		return config.Usagef("--best chooses by a run's own held-out images; leave out --full, --html, --train and --test")
 	}
 	return nil
+}
+
+// checkTest refuses flags that do not suit the images that were given.
+func (j *evalRequest) checkTest(cmd *cobra.Command) error {
+	ofRun, ofFeatures := changed(cmd, "write", "brief", "job"), changed(cmd, "full", "corruptions", "teacher")
+	switch ofPair, alone := changed(cmd, "rename", "identities"), j.test != nil && j.train == nil; {
+	case slices.Contains(j.test, "-"):
+		return config.Usagef("--test cannot be standard input; give a folder or an archive")
+	case cmd.Flags().Changed("against") && (j.against == "" || !alone):
+		return config.Usagef("--against takes the old model, and needs --test with labelled images that are new to both models, but no --train")
+	case len(ofPair) > 0 && j.against == "":
+		return config.Usagef("--%s is for a comparison; add --against with the old model, or leave it out", ofPair[0])
+	case j.train != nil && j.test == nil:
+		return config.Usagef("--train fits classifiers to measure on other images; give those with --test")
+	case !alone && j.trial.Groups != "":
+		return config.Usagef("--groups is for the images of --test without --train; leave it out")
+	case alone && len(ofRun) > 0:
+		return config.Usagef("--%s is for a run's own held-out images; leave out either that or --test", ofRun[0])
+	case alone && len(ofFeatures) > 0:
+		return config.Usagef("--%s is for measuring features, which needs images with --train and no --against; or leave it out", ofFeatures[0])
+	}
+	return nil
+}
+
+// try measures a model on the images of --test, beside the old one if there is one.
+func (j *evalRequest) try(cmd *cobra.Command, from string) error {
+	m, err := openStudent(cmd, from)
+	if err != nil {
+		return err
+	}
+	if j.against == "" {
+		return j.trial.Alone(cmd.Context(), evaluation.Entrant{Name: from, Model: m}, j.test)
+	}
+	old, err := openStudent(cmd, j.against)
+	if err != nil {
+		return fmt.Errorf("--against: %w", err)
+	}
+	r, err := j.trial.Compare(cmd.Context(), evaluation.Entrant{Name: j.against, Model: old}, evaluation.Entrant{Name: from, Model: m}, j.test)
+	if err == nil && r.Verdict == comparison.Worse {
+		return config.ErrWorse
+	}
+	return err
 }
 
 func (j *evalRequest) evaluate(cmd *cobra.Command, run *evaluate.Run, from string) error {

@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"slices"
 
+	"pupil/augment"
 	"pupil/augment/sheet"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/images"
+	"pupil/internal/evaluate"
 	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/worker/evaluation/report"
@@ -21,11 +23,27 @@ type examined struct {
 	learn, judged model.Features
 }
 
+// describe scores the first network's classifier. Without one for the test images' classes, there are only its features to measure.
+func (c *Comparer) describe(ctx context.Context, x examined, test *images.Set, r *report.Report) error {
+	if x.classifier != nil && x.classifier.Knows(presentClasses(x.judged, r.Classes)) {
+		p := x.classifier.TopClass()
+		side, observe := evaluate.Observe(p)
+		if _, err := p.Score(x.judged.Results(r.Classes), observe); err != nil {
+			return err
+		}
+		r.Classifier, r.Curve = side.Profile(), side.Curve()
+	}
+	if c.Full = c.Full || r.Classifier == nil; r.Answers == nil {
+		return nil
+	}
+	return c.answer(ctx, x, test, r)
+}
+
 // answer fills in what the page opens with. A network without a classifier for the test images' classes gets a head for the purpose.
 func (c *Comparer) answer(ctx context.Context, x examined, test *images.Set, r *report.Report) error {
 	a := r.Answers
 	note := func(format string, args ...any) { a.Findings = append(a.Findings, fmt.Sprintf(format, args...)) }
-	if x.classifier == nil || !x.classifier.Knows(presentClasses(x.judged, r.Classes)) {
+	if r.Classifier == nil {
 		head, _, err := model.FitHead(x.model, x.learn, r.Classes, model.DefaultProbeConfig(), c.Threads)
 		if err == nil {
 			x.classifier, err = x.model.Classifier(head)
@@ -66,11 +84,7 @@ func (c *Comparer) illustrate(ctx context.Context, m *model.Model, mistakes []*r
 		if i < 0 {
 			continue
 		}
-		data, err := item.Read(ctx)
-		if err != nil {
-			return fmt.Errorf("read %s: %w", item.Name, err)
-		}
-		img, _, err := m.View().Decode(item.Decoding, data, 3, c.MaxPixels)
+		img, err := decode(ctx, m, item)
 		var thumbnail bytes.Buffer
 		if err == nil {
 			err = sheet.WriteThumbnail(&thumbnail, img, side)
@@ -81,4 +95,14 @@ func (c *Comparer) illustrate(ctx context.Context, m *model.Model, mistakes []*r
 		mistakes[i].Thumbnail = thumbnail.Bytes()
 	}
 	return nil
+}
+
+// decode reads an image to show it.
+func decode(ctx context.Context, m *model.Model, item images.Item) (*augment.Image, error) {
+	data, err := item.Read(ctx)
+	if err != nil {
+		return nil, err
+	}
+	img, _, err := m.View().Decode(item.Decoding, data, 3, m.MaxPixels)
+	return img, err
 }

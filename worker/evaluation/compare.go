@@ -21,7 +21,6 @@ import (
 	"pupil/internal/job"
 	"pupil/internal/job/learned"
 	"pupil/internal/job/setup"
-	"pupil/internal/learn/confidence"
 	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/teach"
@@ -38,7 +37,8 @@ type Comparer struct {
 	Teacher     string // "": that of the run, or none
 	HTML        string // file for the report as a page; "": none
 	JSON        bool
-	Corruptions *bool // whether robustness is measured; nil: for all but transformers
+	Full        bool  // the features of a classifier are measured too, as those of any other network are
+	Corruptions *bool // whether robustness is measured; nil: wherever the features are, but for transformers
 
 	memory *model.Memory   // of all networks that are compared
 	unfit  map[string]bool // the names of the test images that cannot measure them; nil until the first network has seen them
@@ -53,6 +53,7 @@ type contender struct {
 // Run measures a run's student and teacher on the images of its job.
 func (c *Comparer) Run(ctx context.Context, run *evaluate.Run) error {
 	opened, trained := run.Job, run.Student()
+	c.Full = c.Full || !classifies(opened)
 	c.Faces.Wanted = new(false) // a job's faces were aligned when they were packed
 	test, err := opened.OpenTest(ctx)
 	if err != nil {
@@ -135,7 +136,7 @@ func (c *Comparer) Run(ctx context.Context, run *evaluate.Run) error {
 
 // verdictOf is what eval says of a run without --html, for the top of the page.
 func (c *Comparer) verdictOf(ctx context.Context, opened *setup.Job, trained storage.Bucket) (*report.Answers, error) {
-	r, err := evaluate.Evaluate(ctx, opened, trained, evaluate.Config{Threads: c.Threads, Cache: c.Cache})
+	r, err := evaluate.Evaluate(ctx, opened, trained, evaluate.Config{Threads: c.Threads, Cache: c.Cache, Brief: true, NoKNN: true})
 	if err != nil || r.Verdict == nil || r.Classifier.Accuracy == nil {
 		return &report.Answers{}, err
 	}
@@ -287,9 +288,6 @@ func (c *Comparer) findUnfit(x examined, r *report.Report) error {
 
 // judge is Collect for the test images, whose logits are those of the network that answers.
 func (c *Comparer) judge(ctx context.Context, x examined, test *images.Set) (f model.Features, skipped int, err error) {
-	if x.classifier != nil {
-		defer func() { confidence.Shift(f.Logits, x.classifier.Confidence) }()
-	}
 	if x.classifier == nil || x.classifier.Cascade() == nil {
 		return c.Collect(ctx, x.model, test)
 	}
@@ -309,10 +307,13 @@ func (c *Comparer) measure(ctx context.Context, net contender, train, test *imag
 	}
 	n, learn, judged := report.Describe(net.role, net.from, net.model.Network), x.learn, x.judged
 	n.Config = net.model.Config.Config
-	if r.Answers != nil && net.role != "teacher" {
-		if err := c.answer(ctx, x, test, r); err != nil {
+	if net.role != "teacher" {
+		if err := c.describe(ctx, x, test, r); err != nil {
 			return nil, err
 		}
+	}
+	if x.classifier != nil {
+		judged.Logits = model.Shifted(judged.Logits, x.classifier.Confidence)
 	}
 	names := net.model.Config.Classes // the same ones, perhaps in another order
 	places := images.Match(train.Classes, names)
@@ -320,8 +321,8 @@ func (c *Comparer) measure(ctx context.Context, net contender, train, test *imag
 	if own {
 		judged = judged.Reorder(places)
 	}
-	n.Measures, err = measure.Of(learn, judged, measure.Config{Classes: train.Classes, Threads: c.Threads, Own: own})
-	if err != nil || c.Corruptions != nil && !*c.Corruptions {
+	n.Measures, err = measure.Of(learn, judged, measure.Config{Classes: train.Classes, Threads: c.Threads, Own: own, Brief: !c.Full})
+	if err != nil || !*cmp.Or(c.Corruptions, &c.Full) {
 		return &n, err
 	}
 	if net.model.Config.Transformer.Depth > 0 && c.Corruptions == nil {

@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"pupil/internal/evaluate"
+	"pupil/internal/job/wire"
 )
 
 // Print writes a report for people.
@@ -24,6 +25,21 @@ func Print(w io.Writer, r *evaluate.Report) {
 	if text := r.Classifier.Text(); text != "" {
 		fmt.Fprintf(w, "%-34s  %s\n", "accuracy on new images", text)
 	}
+	if r.Classifier == nil || r.Classifier.Source != wire.OwnClassifier {
+		printFeatures(w, r)
+	}
+	if r.Neighbours != nil {
+		fmt.Fprintln(w, r.Neighbours.Text())
+	}
+	fmt.Fprint(w, r.Fidelity.Text(), r.People.Text())
+	if v := r.Verdict; v != nil {
+		fmt.Fprint(w, "\n", v.Text())
+	}
+	fmt.Fprint(w, r.Comparison.Text())
+}
+
+// printFeatures writes how well the networks' features separate the classes.
+func printFeatures(w io.Writer, r *evaluate.Report) {
 	for _, m := range []struct {
 		name  string
 		value *float64
@@ -40,12 +56,4 @@ func Print(w io.Writer, r *evaluate.Report) {
 			fmt.Fprintf(w, "%-34s %5.1f%%\n", m.name, 100**m.value)
 		}
 	}
-	if r.Neighbours != nil {
-		fmt.Fprintln(w, r.Neighbours.Text())
-	}
-	fmt.Fprint(w, r.Fidelity.Text(), r.People.Text())
-	if v := r.Verdict; v != nil {
-		fmt.Fprint(w, "\n", v.Text())
-	}
-	fmt.Fprint(w, r.Comparison.Text())
 }

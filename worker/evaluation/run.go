@@ -7,6 +7,7 @@ import (
 
 	"pupil/internal/base/disk"
 	"pupil/internal/evaluate"
+	"pupil/internal/job/setup"
 	"pupil/internal/learn/featurecache"
 	"pupil/worker/evaluation/report"
 )
@@ -23,7 +24,7 @@ type Options struct {
 
 // Evaluate measures a run's student on its held-out images.
 func Evaluate(ctx context.Context, r *evaluate.Run, o Options) (*evaluate.Report, error) {
-	c := evaluate.Config{Threads: o.Threads, Cache: o.Cache, Place: r.Place, Brief: o.Brief}
+	c := evaluate.Config{Threads: o.Threads, Cache: o.Cache, Place: r.Place, Brief: o.Brief, NoKNN: classifies(r.Job)}
 	if o.Write {
 		c.Run = r.Folder
 	}
@@ -37,3 +38,6 @@ func Evaluate(ctx context.Context, r *evaluate.Run, o Options) (*evaluate.Report
 	}
 	return result, disk.Write(o.HTML, 0o644, func(w io.Writer) error { return report.WriteScores(w, r.Job.Spec.Name, result, *c.Mistakes) })
 }
+
+// classifies reports whether a job's student gives answers of its own. Its user then acts on those, and not on its features.
+func classifies(j *setup.Job) bool { return len(j.StudentConfig.Classes) > 0 }

@@ -99,13 +99,16 @@ have labels, the model is also scored.`,
 		},
 	},
 	{
-		Name: "eval", Program: Worker, Group: "Use a model", Summary: "Measure a model, and compare it with its teacher",
-		About: `Measure the student of a finished run on its held-out images, and compare it
-with its teacher. To score a model on a labelled folder of your own, use pupil
-predict.`,
+		Name: "eval", Program: Worker, Group: "Use a model", Summary: "Measure a model, or say which of two to ship",
+		About: `Measure the student of a finished run on its held-out images, or any model on
+labelled images of your own. With --against, compare it with an old model on the
+images that neither has learned; the exit code is 4 if it is clearly worse.`,
 		Example: `  pupil eval flowers --html report.html
+  pupil eval flowers-2 --against flowers --test new-photos
   pupil eval flowers --best --max-ms 100`,
 		Flags: [][2]string{
+			{"test DIR", "measure on these labelled images"},
+			{"against OLD", "say whether to ship this model or the old one"},
 			{"html FILE", "write a report with the weakest classes and the mistakes"},
 			{"json", "print the results as JSON"},
 			{"best", "choose the best model now, as pupil train --best does"},

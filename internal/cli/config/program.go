@@ -28,6 +28,7 @@ const (
 	ExitUsage  = 2
 
 	ExitCancelled = 3 // see ErrCancelled
+	ExitWorse     = 4 // see ErrWorse
 )
 
 // Program is the coordinator or the worker.
@@ -122,6 +123,8 @@ func Execute(ctx context.Context, root *cobra.Command, ready func() error) int {
 	switch {
 	case errors.Is(err, ErrCancelled):
 		return ExitCancelled
+	case errors.Is(err, ErrWorse):
+		return ExitWorse
 	case errors.Is(err, usage.Err):
 		return ExitUsage
 	}
@@ -130,6 +133,9 @@ func Execute(ctx context.Context, root *cobra.Command, ready func() error) int {
 
 // ErrCancelled marks an error after which a supervisor must not start the command again.
 var ErrCancelled = errors.New("--keep-cancelled leaves it so; to continue it, repeat the command without that flag")
+
+// ErrWorse ends a comparison that has found the new model worse, so that a script can tell this from a failure.
+var ErrWorse = errors.New("the new model is worse")
 
 var escaped = regexp.MustCompile(`file://(/\S*%[0-9A-F]{2}\S*)`)
 

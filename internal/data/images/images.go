@@ -216,6 +216,13 @@ func (s *Set) Without(names map[string]bool) *Set {
 	return s.where(func(i Item) bool { return !names[i.Name] })
 }
 
+// Only is the set of the images of some names.
+func (s *Set) Only(names map[string]bool) *Set {
+	other := s.where(func(i Item) bool { return names[i.Name] })
+	other.Count = len(names)
+	return other
+}
+
 // MayHaveLabels is false if no image has a label.
 func (s *Set) MayHaveLabels() bool { return len(s.Classes) > 0 || s.Task != "" || s.Count < 0 }
 

@@ -96,7 +96,7 @@ func (t Tables) Groups(ctx context.Context, paths []string, rule, named string, 
 	case from != "":
 		return nil, fmt.Errorf("%w: the column %.80q of %s is empty; fill it in, or name another", ErrNoGroups, rule, from)
 	case strings.Contains(rule, "("):
-		return matchGroups(paths, rule)
+		return MatchGroups(paths, rule)
 	case isSheet(rule):
 		return nil, fmt.Errorf("%w: %.200q is a file; give the name of its column, and put the file beside the images or pass it to --labels", ErrNoGroups, rule)
 	case refused != nil:
@@ -126,7 +126,8 @@ func readTable(ctx context.Context, f file, c labelfile.Columns, read func([]byt
 	return found, err
 }
 
-func matchGroups(paths []string, rule string) ([]string, error) {
+// MatchGroups returns what the first parentheses of a regular expression match in each path.
+func MatchGroups(paths []string, rule string) ([]string, error) {
 	pattern, err := regexp.Compile(rule)
 	if err != nil {
 		return nil, fmt.Errorf("%.200s is neither a table's column nor a regular expression: %w", rule, err)
@@ -177,7 +178,7 @@ func (t Tables) LikelyGroups(ctx context.Context, paths []string, named string, 
 		}
 		for _, word := range labelfile.NumberedIn(subset.Spread(paths, 100)) {
 			rule := labelfile.Numbered(word)
-			groups, err := matchGroups(paths, rule)
+			groups, err := MatchGroups(paths, rule)
 			if err == nil && labelfile.LookLikeGroups(word, groups) && !yield(Likely{rule, fmt.Sprintf("the number after %q in their paths", word), groups}, nil) {
 				return
 			}

@@ -73,22 +73,43 @@ func Copies(ctx context.Context, student storage.Bucket) (*duplicate.Set, error)
 	if record == nil || LocalPath(record.Spec.Dataset.Train) == "" {
 		return nil, err
 	}
+	datasets, err := ownImages(ctx, student, record)
+	if err != nil {
+		return nil, err
+	}
+	var all []duplicate.Signature
+	for _, d := range datasets {
+		own, err := d.Signatures(ctx)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, own...)
+	}
+	return duplicate.NewSet(all), nil
+}
+
+// OwnImages returns the datasets that a student has learned in its run, the training images first. There are none if it has left the run's folder, or if
+// they are gone.
+func OwnImages(ctx context.Context, student storage.Bucket) ([]*dataset.Dataset, error) {
+	_, record, err := RunOf(ctx, student)
+	if record == nil {
+		return nil, err
+	}
+	return ownImages(ctx, student, record)
+}
+
+func ownImages(ctx context.Context, student storage.Bucket, record *wire.Record) (all []*dataset.Dataset, err error) {
 	p, err := provenanceOf(ctx, student)
 	if p == nil {
 		return nil, err
 	}
 	train, test := Datasets(ctx, record.Spec, *p)
-	var all []duplicate.Signature
 	for _, d := range []*dataset.Dataset{train, test} {
 		if d != nil && (d == train || p.Refit != "") {
-			own, err := d.Signatures(ctx)
-			if err != nil {
-				return nil, err
-			}
-			all = append(all, own...)
+			all = append(all, d)
 		}
 	}
-	return duplicate.NewSet(all), nil
+	return all, nil
 }
 
 // Relocate corrects the paths in a run's job after the run has been moved or renamed, alone or with the folders around it. It looks for the training

@@ -60,7 +60,7 @@ func (s *Side) points(images []seen, class string) []Point {
 
 // auc is the area under the curve of the images that count. It is zero unless they and the model have the same two classes.
 func (s *sample) auc(times []int) task.Part {
-	if len(s.classes) != 2 {
+	if len(s.classes) != 2 || s.unranked {
 		return task.Part{}
 	}
 	var odds [2][]float32

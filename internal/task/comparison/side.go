@@ -18,6 +18,8 @@ type Side struct {
 	classes []string
 	scorer  task.Scorer
 	images  []seen
+
+	unranked bool // its answers have no probabilities
 }
 
 // Image is one that a model has answered for.

@@ -205,7 +205,7 @@ func (t *Table) Conclusion(noun string) string {
 	case r.Old == r.New && r.Margin == 0:
 		return fmt.Sprintf("Neither is better on these images: %s %s for both.", t.name(r), old)
 	case t.Verdict == Undecided:
-		return "The difference is within the margin of error: " + reason + "."
+		return "The difference is within the margin of error: " + reason + ". More labelled images would narrow it."
 	}
 	return fmt.Sprintf("The new %s is %s: %s.", noun, t.Verdict, reason)
 }

@@ -25,6 +25,7 @@ type Config struct {
 	FalseAccept float64  // rate at which verification is measured; 0: 0.001
 	Threads     int
 	Own         bool // the network's own logits stand for Classes
+	Brief       bool // only the probe and the own classifier are measured
 }
 
 // DefaultNeighbours and defaultTemperature are DINO's (Caron et al. 2021).
@@ -37,12 +38,12 @@ const (
 
 // Measures are what the features of one network reach on test images.
 type Measures struct {
-	KNN          []KNN               `json:"knn"`
+	KNN          []KNN               `json:"knn,omitempty"`
 	Probe        Classified          `json:"probe"`         // by a linear probe of the training images
 	Own          *Classified         `json:"own,omitempty"` // by the network's own classifier, where it has the same classes
-	Retrieval    float64             `json:"retrieval_map"` // mean average precision, see Retrieval
-	Verification verification.Result `json:"verification"`
-	Clusters     Clusters            `json:"clusters"`
+	Retrieval    float64             `json:"retrieval_map,omitzero"` // mean average precision, see Retrieval
+	Verification verification.Result `json:"verification,omitzero"`
+	Clusters     Clusters            `json:"clusters,omitzero"`
 	Robustness   []Corrupted         `json:"robustness,omitempty"`
 
 	probe *model.LinearProbe
@@ -74,7 +75,18 @@ func Of(train, test model.Features, c Config) (*Measures, error) {
 			}
 		}
 	}
-	m := &Measures{}
+	probe, err := model.FitProbe(train, model.DefaultProbeConfig(), c.Threads)
+	if err != nil {
+		return nil, err
+	}
+	m := &Measures{probe: probe, Probe: byProbe(probe, test, len(c.Classes), c.Threads)}
+	if c.Own && test.Outputs > 0 {
+		own := classify(test, len(c.Classes), func(i int) []float64 { return vector.Convert[float64](test.Logits[i*test.Outputs:][:test.Outputs]) })
+		m.Own = &own
+	}
+	if c.Brief {
+		return m, nil
+	}
 	ks := slices.DeleteFunc(slices.Clone(c.Neighbours), func(k int) bool { return k > len(train.Labels) })
 	if len(ks) == 0 {
 		ks = []int{len(train.Labels)}
@@ -85,14 +97,6 @@ func Of(train, test model.Features, c Config) (*Measures, error) {
 	}
 	for i, k := range ks {
 		m.KNN = append(m.KNN, KNN{k, shares[i]})
-	}
-	if m.probe, err = model.FitProbe(train, model.DefaultProbeConfig(), c.Threads); err != nil {
-		return nil, err
-	}
-	m.Probe = byProbe(m.probe, test, len(c.Classes), c.Threads)
-	if c.Own && test.Outputs > 0 {
-		own := classify(test, len(c.Classes), func(i int) []float64 { return vector.Convert[float64](test.Logits[i*test.Outputs:][:test.Outputs]) })
-		m.Own = &own
 	}
 	unit := model.Unit(test.Values, test.Width)
 	m.Retrieval = Retrieval(unit, test.Width, test.Labels, c.Threads)

@@ -5,12 +5,16 @@ import (
 	"fmt"
 	"html/template"
 	"image/color"
+	"slices"
 
 	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/plotter"
 	"gonum.org/v1/plot/vg"
 	"gonum.org/v1/plot/vg/draw"
 	"gonum.org/v1/plot/vg/vgsvg"
+
+	"pupil/internal/base/subset"
+	"pupil/internal/task/comparison"
 )
 
 // chart is a plot as SVG.
@@ -37,20 +41,28 @@ const (
 	rising kind = iota
 	falling
 	logarithmic // rising, with a logarithmic x axis
+	trade       // rising, from 0 to 100 on both axes
 )
 
 // strengths are the ticks of a falling chart.
 var strengths = plot.ConstantTicks{{Value: 0, Label: "none"}, {Value: 1, Label: "1"}, {Value: 2, Label: "2"}, {Value: 3, Label: "3"}, {Value: 4, Label: "4"}, {Value: 5, Label: "5"}}
 
+// fifths are the ticks of a trade chart.
+var fifths = plot.ConstantTicks{{Value: 0, Label: "0"}, {Value: 20, Label: "20"}, {Value: 40, Label: "40"}, {Value: 60, Label: "60"}, {Value: 80, Label: "80"}, {Value: 100, Label: "100"}}
+
 // series is a network's line in a chart.
 type series struct {
 	name   string
 	points plotter.XYs
+	marks  plotter.XYs // the points that get a dot; nil: all
 }
 
 func (r *Report) charts() ([]chart, error) {
 	var out []chart
 	add := func(title, x, y string, k kind, lines []series) error {
+		if !slices.ContainsFunc(lines, func(s series) bool { return len(s.points) > 0 }) {
+			return nil
+		}
 		svg, err := drawn(x, y, k, lines)
 		out = append(out, chart{title, svg})
 		return err
@@ -96,9 +108,36 @@ func (r *Report) charts() ([]chart, error) {
 // each is a series for each network.
 func (r *Report) each(points func(n Network) plotter.XYs) (out []series) {
 	for _, n := range r.Networks {
-		out = append(out, series{n.Role, points(n)})
+		out = append(out, series{name: n.Role, points: points(n)})
 	}
 	return out
+}
+
+// Curve is that of a model, which has a name if there are several. It may be nil.
+type Curve struct {
+	Name string
+	*comparison.Curve
+}
+
+// drawCurves draws recall against false alarms, with a dot at each model's operating point. It returns nil unless all have a curve, for the same class.
+func drawCurves(curves []Curve) (*chart, error) {
+	const most = 500 // points of a line
+	if len(curves) == 0 || slices.ContainsFunc(curves, func(c Curve) bool { return c.Curve == nil || c.Class != curves[0].Class }) {
+		return nil, nil
+	}
+	xys := func(points ...comparison.Point) (all plotter.XYs) {
+		for _, p := range points {
+			all = append(all, plotter.XY{X: 100 * p.FalseAlarms, Y: 100 * p.Recall})
+		}
+		return all
+	}
+	var lines []series
+	for _, c := range curves {
+		lines = append(lines, series{c.Name, xys(append(subset.Spread(c.Points, most), c.Points[len(c.Points)-1])...), xys(c.Operating)})
+	}
+	c := curves[0]
+	svg, err := drawn("false alarms, % of "+c.Other, "recall, % of "+c.Class, trade, lines)
+	return &chart{fmt.Sprintf("A lower threshold finds more of %s, and flags more of %s. The dot marks the operating point, which --min-recall moves.", c.Class, c.Other), svg}, err
 }
 
 func drawn(x, y string, k kind, lines []series) (template.HTML, error) {
@@ -116,14 +155,22 @@ func drawn(x, y string, k kind, lines []series) (template.HTML, error) {
 		}
 		line.Color, line.Width = colours[i%len(colours)], vg.Points(1.6)
 		points.Color, points.Shape, points.Radius = line.Color, draw.CircleGlyph{}, vg.Points(2)
+		if s.marks != nil {
+			points.XYs, points.Radius = s.marks, vg.Points(4)
+		}
 		p.Add(line)
 		if k != logarithmic {
 			p.Add(points)
 		}
-		p.Legend.Add(s.name, line)
+		if s.name != "" {
+			p.Legend.Add(s.name, line)
+		}
 	}
 	if k == falling {
 		p.X.Tick.Marker = strengths
+	}
+	if k == trade {
+		p.X.Tick.Marker, p.Y.Tick.Marker = fifths, fifths
 	}
 	if k == logarithmic && p.X.Min > 0 && p.X.Max > p.X.Min {
 		p.X.Scale, p.X.Tick.Marker = plot.LogScale{}, plot.LogTicks{Prec: -1}

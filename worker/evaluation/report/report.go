@@ -14,8 +14,10 @@ import (
 	"text/tabwriter"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/model"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/nn"
+	"pupil/internal/task/comparison"
 	"pupil/worker/evaluation/measure"
 )
 
@@ -33,6 +35,9 @@ type Report struct {
 	Missing []string `json:"missing,omitempty"` // classes of test images that are left out, since the training images lack them
 
 	Predicted int `json:"predicted,omitempty"` // more test images, which are left out because their labels are a model's answers
+
+	Classifier *comparison.Profile `json:"classifier,omitempty"` // of the first network; nil: it has none for these classes
+	Curve      *comparison.Curve   `json:"-"`                    // of that classifier; nil: it has more than two classes
 
 	Answers *Answers `json:"-"` // for the page; nil: it has only the table and the plots
 }
@@ -104,27 +109,41 @@ func (r *Report) lines() []line {
 	add("features", func(n Network) string { return fmt.Sprint(n.Features) })
 	add("parameters", func(n Network) string { return fmt.Sprint(n.Parameters) })
 	add("million multiply-adds", func(n Network) string { return fmt.Sprintf("%.1f", float64(n.MultiplyAdds)/1e6) })
+	ranks, shares := r.ranks()
 	for i := range r.most() {
-		add(r.neighbours(i), func(n Network) string {
+		add(r.neighbours(i)+ranks, func(n Network) string {
 			if i >= len(n.Measures.KNN) {
 				return ""
 			}
-			return percent(n.Measures.KNN[i].Top1) + ", " + percent(n.Measures.KNN[i].Top5)
+			return shares(n.Measures.KNN[i].Share)
 		})
 	}
-	add("linear probe, top-1, top-5", func(n Network) string { return percent(n.Measures.Probe.Top1) + ", " + percent(n.Measures.Probe.Top5) })
-	add("own classifier, top-1, top-5", func(n Network) string {
+	add("linear probe"+ranks, func(n Network) string { return shares(n.Measures.Probe.Share) })
+	add("own classifier"+ranks, func(n Network) string {
 		if n.Measures.Own == nil {
 			return ""
 		}
-		return percent(n.Measures.Own.Top1) + ", " + percent(n.Measures.Own.Top5)
+		return shares(n.Measures.Own.Share)
 	})
-	add("retrieval, mean average precision", func(n Network) string { return percent(n.Measures.Retrieval) })
-	add("verification, accepted at "+r.rate(), func(n Network) string { return percent(n.Measures.Verification.Accepted) })
-	add("verification, equal error rate", func(n Network) string { return percent(n.Measures.Verification.EqualError) })
-	add("clusters that match their class", func(n Network) string { return percent(n.Measures.Clusters.Accuracy) })
+	if r.Full() {
+		add("retrieval, mean average precision", func(n Network) string { return percent(n.Measures.Retrieval) })
+		add("verification, accepted at "+r.rate(), func(n Network) string { return percent(n.Measures.Verification.Accepted) })
+		add("verification, equal error rate", func(n Network) string { return percent(n.Measures.Verification.EqualError) })
+		add("clusters that match their class", func(n Network) string { return percent(n.Measures.Clusters.Accuracy) })
+	}
 	return append(out, r.corrupted()...)
 }
+
+// ranks returns the end of an accuracy's name, and how it is written. The top five of five classes or fewer are always right.
+func (r *Report) ranks() (string, func(model.Share) string) {
+	if len(r.Classes) <= 5 {
+		return ", top-1", func(s model.Share) string { return percent(s.Top1) }
+	}
+	return ", top-1, top-5", func(s model.Share) string { return percent(s.Top1) + ", " + percent(s.Top5) }
+}
+
+// Full reports whether the features were measured by k-NN, retrieval, verification and clustering.
+func (r *Report) Full() bool { return r.most() > 0 }
 
 // corrupted are the means over the strengths of each corruption.
 func (r *Report) corrupted() (out []line) {
@@ -171,7 +190,7 @@ func (r *Report) most() (n int) {
 func (r *Report) neighbours(i int) string {
 	for _, n := range r.Networks {
 		if i < len(n.Measures.KNN) {
-			return fmt.Sprintf("k-NN with k = %d, top-1, top-5", n.Measures.KNN[i].K)
+			return fmt.Sprintf("k-NN with k = %d", n.Measures.KNN[i].K)
 		}
 	}
 	return ""
@@ -196,6 +215,9 @@ func (r *Report) Text(w io.Writer) error {
 	for _, l := range r.lines() {
 		fmt.Fprintln(t, l.Name+"\t"+strings.Join(l.Values, "\t"))
 	}
+	if r.Classifier != nil {
+		fmt.Fprintf(t, "\nThe %s's classifier:\n%s\n", r.Networks[0].Role, strings.Join(r.Classifier.Lines(), "\n"))
+	}
 	for _, note := range r.Notes() {
 		fmt.Fprintln(t, note)
 	}
@@ -215,5 +237,9 @@ func (r *Report) HTML(w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	return parsed.Execute(w, map[string]any{"Report": r, "Summary": r.Answers.summary(), "Lines": r.lines(), "Charts": charts})
+	curve, err := drawCurves([]Curve{{Curve: r.Curve}})
+	if err != nil {
+		return err
+	}
+	return parsed.Execute(w, map[string]any{"Report": r, "Curve": curve, "Summary": r.Answers.summary(), "Lines": r.lines(), "Charts": charts})
 }

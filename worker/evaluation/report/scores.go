@@ -12,6 +12,7 @@ import (
 
 	"pupil/augment/sheet"
 	"pupil/internal/evaluate"
+	"pupil/internal/task/comparison"
 )
 
 //go:embed scores.html
@@ -19,34 +20,76 @@ var scoresPage string
 
 var parsedScores = template.Must(template.Must(parsed.Clone()).New("scores").Parse(scoresPage))
 
+// Page is a report on the answers of one model or two, for any task.
+type Page struct {
+	Title, Headline, Lead string
+	Table                 []comparison.Line
+	Findings, Next        []string
+	Curves                []Curve
+	Galleries             []Gallery
+}
+
+// Gallery is some images under a heading. Each has its Answer as a caption, and its Label if it has no Overlays.
+type Gallery struct {
+	Title, About string
+	Images       []evaluate.Mistake
+}
+
+// GallerySize is the most images that a Gallery shows.
+const GallerySize = mostMistakes
+
+// WorstMistakes is the gallery of one model.
+func WorstMistakes(images []evaluate.Mistake) Gallery {
+	return Gallery{"Worst mistakes", "The worst first. A bad mistake is often a wrong label.", images}
+}
+
 // illustrated is a mistake with its images as URLs.
 type illustrated struct {
 	evaluate.Mistake
 	Images []template.URL
 }
 
+// shownGallery is a Gallery as the template takes it.
+type shownGallery struct {
+	Gallery
+	Shown []illustrated
+	Width int // of a figure, in rem; 0: it has one image
+}
+
+// HTML writes the page.
+func (p Page) HTML(w io.Writer) error {
+	curve, err := drawCurves(p.Curves)
+	if err != nil {
+		return err
+	}
+	var galleries []shownGallery
+	for _, g := range p.Galleries {
+		s := shownGallery{Gallery: g}
+		for _, m := range g.Images[:min(len(g.Images), GallerySize)] {
+			one, err := illustrate(m)
+			if err != nil {
+				return fmt.Errorf("%s: %w", m.Name, err)
+			}
+			s.Shown, s.Width = append(s.Shown, one), max(s.Width, 12*len(m.Overlays))
+		}
+		galleries = append(galleries, s)
+	}
+	return parsedScores.Execute(w, map[string]any{"Page": p, "Curve": curve, "Galleries": galleries})
+}
+
 // WriteScores writes the page for a student whose labels are not classes: its score, its verdict and its worst mistakes.
 func WriteScores(w io.Writer, title string, r *evaluate.Report, mistakes []evaluate.Mistake) error {
-	page := map[string]any{"Title": title, "Headline": "not measured"}
+	p := Page{Title: title, Headline: "not measured", Galleries: []Gallery{WorstMistakes(mistakes)}}
 	if s := r.Score; s != nil && s.Images > 0 {
-		page["Headline"] = cmp.Or(s.Figure, s.Text)
+		p.Headline = cmp.Or(s.Figure, s.Text)
 	}
 	if r.Score != nil && r.TeacherScore != nil {
-		page["Teacher"] = r.TeacherScore.Figure
+		p.Lead = "Its teacher has " + r.TeacherScore.Figure + "."
 	}
 	if v := r.Verdict; v != nil {
-		page["Findings"], page["Next"] = v.Findings, v.Next
+		p.Findings, p.Next = v.Findings, v.Next
 	}
-	shown := make([]illustrated, min(len(mistakes), mostMistakes))
-	for i := range shown {
-		var err error
-		if shown[i], err = illustrate(mistakes[i]); err != nil {
-			return fmt.Errorf("%s: %w", mistakes[i].Name, err)
-		}
-		page["Paired"] = len(shown[i].Images) > 1
-	}
-	page["Mistakes"] = shown
-	return parsedScores.Execute(w, page)
+	return p.HTML(w)
 }
 
 func illustrate(m evaluate.Mistake) (illustrated, error) {

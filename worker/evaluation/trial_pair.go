@@ -1,0 +1,247 @@
+package evaluation
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"pupil/internal/base/plain"
+	"pupil/internal/base/plural"
+	"pupil/internal/base/subset"
+	"pupil/internal/base/usage"
+	"pupil/internal/data/assume"
+	"pupil/internal/data/partition"
+	"pupil/internal/evaluate"
+	"pupil/internal/model"
+	"pupil/internal/model/inference"
+	"pupil/internal/task"
+	"pupil/internal/task/comparison"
+	"pupil/internal/teach/dryrun"
+	"pupil/worker/evaluation/report"
+)
+
+// This file compares a new model with an old one.
+
+// Compared is the result, which Compare prints as JSON.
+type Compared struct {
+	Old Cost `json:"old"`
+	New Cost `json:"new"`
+	*comparison.Table
+	Identities bool     `json:"identities,omitempty"` // each image was given the class of its nearest neighbour
+	Changes    []Change `json:"changes"`              // the largest first
+	LeftOut    LeftOut  `json:"left_out"`
+	Advice     string   `json:"advice"` // which to ship
+}
+
+// Cost is what a model takes to answer.
+type Cost struct {
+	Model        string  `json:"model"`
+	Milliseconds float64 `json:"milliseconds"` // for one image on one core, without decoding; of a cascade, the mean on the test images
+	Megabytes    float64 `json:"megabytes"`    // of its weights
+}
+
+// Change is an image that the models answer differently.
+type Change struct {
+	Name  string  `json:"name"`
+	Label string  `json:"label,omitempty"`
+	Old   string  `json:"old"`
+	New   string  `json:"new"`
+	Gain  float64 `json:"gain"` // see comparison.Change
+}
+
+// Compare measures two models on the images that some arguments name, and says which to ship.
+func (t *Trial) Compare(ctx context.Context, old, updated Entrant, args []string) (*Compared, error) {
+	if err := t.openPair(ctx, &old, &updated); err != nil {
+		return nil, err
+	}
+	test, err := t.openTest(ctx, args, &old, &updated)
+	if err != nil {
+		return nil, err
+	}
+	defer test.Close() // temporary files only
+	if err := t.checkClasses(&old, &updated, test); err != nil {
+		return nil, err
+	}
+	for _, e := range []*Entrant{&old, &updated} {
+		if err := t.answer(ctx, e, test); err != nil {
+			return nil, fmt.Errorf("%s: %w", e.Name, err)
+		}
+	}
+	r := &Compared{Table: comparison.Of(old.side, updated.side), Identities: updated.predictor == nil, Changes: []Change{}, LeftOut: test.LeftOut}
+	if r.Table == nil && r.Identities {
+		return nil, usage.Errorf("no class of the test images has two different ones in different groups, so none can be identified; give more of each to --test")
+	} else if r.Table == nil {
+		return nil, usage.Errorf("the labels of the test images measure nothing that the models know; give others to --test")
+	}
+	if r.Old, r.New, err = costs(&old, &updated); err != nil {
+		return nil, err
+	}
+	for _, c := range comparison.Changes(old.side, updated.side) {
+		r.Changes = append(r.Changes, Change{c.Name, c.New.Label, c.Old.Answer, c.New.Answer, c.Gain()})
+	}
+	r.Advice = r.advice()
+	return r, t.print(r, r.text(), func() (report.Page, error) {
+		page := r.page()
+		page.Curves = []report.Curve{{Name: "old", Curve: old.side.Curve()}, {Name: "new", Curve: updated.side.Curve()}}
+		return page, t.illustrate(ctx, page.Galleries, test.Set, &old, &updated)
+	})
+}
+
+// openPair gives the models their predictors, with the new one's names for the classes. They get none if their features are to be compared.
+func (t *Trial) openPair(ctx context.Context, old, updated *Entrant) (err error) {
+	identities := t.Identities
+	for _, e := range []*Entrant{old, updated} {
+		if identities {
+			break
+		}
+		choice := t.Choice
+		if !inference.HoldsCascade(ctx, e.Model) && (e == old || inference.HoldsCascade(ctx, old.Model)) {
+			choice.TeacherShare = nil // It is for the other model.
+		}
+		if e.predictor, err = t.OpenPredictor(ctx, e.Model, choice); errors.Is(err, model.ErrNoClassifier) {
+			t.Note(e.Name + " has no classifier, so the two are compared by their features")
+			identities = true
+		} else if err != nil {
+			return fmt.Errorf("%s: %w", e.Name, err)
+		}
+	}
+	if identities {
+		old.predictor, updated.predictor = nil, nil
+		return usage.Mark(cmp.Or(old.Model.CheckFeatures(), updated.Model.CheckFeatures()))
+	}
+	if was, is := old.predictor.Task().Name(), updated.predictor.Task().Name(); was != is {
+		return usage.Errorf("the task of %s is %s, but that of %s is %s; only models for the same task can be compared", updated.Name, is, old.Name, was)
+	}
+	return t.rename(old, updated.predictor.Classifier.Classes)
+}
+
+// rename gives the old model's classes the names that they have in the new one: those of the user, and other spellings.
+func (t *Trial) rename(old *Entrant, now []string) (err error) {
+	c := old.predictor.Classifier
+	if t.renames, err = partition.ParseRenames(t.Rename, c.Classes); err != nil {
+		return usage.Errorf("--rename takes OLD=NEW, where OLD is a class of %s: %s", old.Name, task.Some(c.Classes, listed))
+	}
+	t.renames.Recognise(now, c.Classes, nil)
+	names := slices.Clone(c.Classes)
+	for i, class := range names {
+		if names[i] = cmp.Or(t.renames[class], class); names[i] != class && !slices.Contains(now, names[i]) {
+			return usage.Errorf("--rename: the new model has no class %q, only %s", names[i], task.Some(now, listed))
+		}
+	}
+	if len(subset.Without(names, nil)) < len(subset.Without(c.Classes, nil)) {
+		return usage.Errorf("several classes of %s would have the same name, and merged classes cannot be compared; measure each model alone with --test", old.Name)
+	}
+	c.Rename(names)
+	return nil
+}
+
+// listed is the most classes that a message names.
+const listed = 8
+
+// checkClasses refuses models of which one seems to have a labelled class under another name, since that one would lose all its images.
+func (t *Trial) checkClasses(old, updated *Entrant, test *testSet) error {
+	if assumed, _ := assume.Parse(t.Labels.Assume); updated.predictor == nil || assumed.Intended { // The flag has checked the words.
+		return nil
+	}
+	was, is := old.predictor.Classifier.Classes, updated.predictor.Classifier.Classes
+	gone, added := subset.Without(was, is), subset.Without(is, was)
+	spare := func(classes []string) int { return len(subset.Without(classes, test.Classes)) }
+	if spare(gone) > 0 && spare(added) < len(added) || spare(added) > 0 && spare(gone) < len(gone) {
+		return usage.Errorf("only %s has %s, and only %s has %s; if a class was renamed, say so with --rename %s=%s, and if they are different ones, pass --assume intended",
+			old.Name, task.Some(gone, listed), updated.Name, task.Some(added, listed), plain.Text(gone[0]), plain.Text(added[0]))
+	}
+	return nil
+}
+
+// costs times the models in turn, twice, so that a busy moment does not count against one of them.
+func costs(old, updated *Entrant) (was, is Cost, err error) {
+	var best [2]Cost
+	for round := range 4 {
+		c, err := []*Entrant{old, updated}[round%2].cost()
+		if err != nil {
+			return was, is, err
+		} else if round < 2 || c.Milliseconds < best[round%2].Milliseconds {
+			best[round%2] = c
+		}
+	}
+	return best[0], best[1], nil
+}
+
+func (e *Entrant) cost() (Cost, error) {
+	own, err := dryrun.CostOf(e.Model)
+	if err != nil {
+		return Cost{}, fmt.Errorf("time %s: %w", e.Name, err)
+	}
+	c := Cost{e.Name, own.Milliseconds, own.Megabytes}
+	if e.predictor == nil || e.predictor.Classifier.Cascade() == nil {
+		return c, nil
+	}
+	teacher, err := dryrun.CostOf(e.predictor.Classifier.Cascade().Teacher.Model)
+	if err != nil {
+		return c, fmt.Errorf("time the teacher of %s: %w", e.Name, err)
+	}
+	return Cost{e.Name, c.Milliseconds + e.byTeacher*teacher.Milliseconds, c.Megabytes + teacher.Megabytes}, nil
+}
+
+// advice says which model to ship. Of two that seem equally good, that is one that is clearly cheaper in time or size, and no dearer in the other.
+func (r *Compared) advice() string {
+	const clearly = 1.5 // times
+	switch r.Verdict {
+	case comparison.Better:
+		return "Ship " + r.New.Model + "."
+	case comparison.Worse:
+		return "Keep " + r.Old.Model + "."
+	}
+	advice := "Either will do, as far as these images show."
+	for _, pair := range [][2]Cost{{r.New, r.Old}, {r.Old, r.New}} {
+		faster, smaller := pair[1].Milliseconds/pair[0].Milliseconds, pair[1].Megabytes/pair[0].Megabytes
+		if faster > clearly && smaller > 1/clearly {
+			advice = "As far as these images show, ship " + pair[0].Model + ", which is faster."
+		} else if smaller > clearly && faster > 1/clearly {
+			advice = "As far as these images show, ship " + pair[0].Model + ", which is smaller."
+		}
+	}
+	return advice
+}
+
+// heading says what the table is about.
+func (r *Compared) heading() string {
+	text := fmt.Sprintf("%s (new) against %s (old), on %s that neither has learned", r.New.Model, r.Old.Model, r.Basis("image"))
+	if r.Identities {
+		text += ", each identified by its nearest neighbour"
+	}
+	return text
+}
+
+// lines are those of the table, and the costs.
+func (r *Compared) lines() []comparison.Line {
+	line := func(name, unit string, old, updated float64) comparison.Line {
+		return comparison.Line{Name: name, Old: fmt.Sprintf("%.1f %s", old, unit), New: fmt.Sprintf("%.1f %s", updated, unit)}
+	}
+	return append(r.Lines(), line("(time per image)", "ms", r.Old.Milliseconds, r.New.Milliseconds), line("(size)", "MB", r.Old.Megabytes, r.New.Megabytes))
+}
+
+func (r *Compared) text() string {
+	return r.heading() + ":\n" + comparison.Align(r.lines()) + strings.Join(slices.Concat(r.LeftOut.notes(), r.Findings("model"), []string{r.Advice}), "\n")
+}
+
+// page has all but the curves, and galleries without their images.
+func (r *Compared) page() report.Page {
+	findings := r.Findings("model")
+	last := len(findings) - 1
+	p := report.Page{Title: r.heading(), Headline: strings.TrimSuffix(r.Advice, "."), Lead: findings[last], Table: r.lines(), Findings: append(r.LeftOut.notes(), findings[:last]...)}
+	p.Galleries = []report.Gallery{{Title: "Worse than before"}, {Title: "Wrong in another way"}, {Title: "Better than before"}}
+	for _, c := range r.Changes {
+		g := &p.Galleries[1+cmp.Compare(c.Gain, 0)]
+		g.Images = append(g.Images, evaluate.Mistake{Name: c.Name, Grade: task.Grade{Label: c.Label, Answer: c.Old + " → " + c.New}})
+	}
+	for i, g := range p.Galleries {
+		if p.Galleries[i].About = plural.Count(len(g.Images), "image") + ", with the old and the new answer."; len(g.Images) > report.GallerySize {
+			p.Galleries[i].About += fmt.Sprintf(" These are the %d largest changes, and --json lists all.", report.GallerySize)
+		}
+	}
+	return p
+}
