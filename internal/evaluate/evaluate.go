@@ -58,6 +58,8 @@ type Report struct {
 
 	Sites task.Sites `json:"sites,omitempty"` // of a job with dataset.sites; all other figures are then from home
 
+	Recalls []comparison.Reached `json:"recalls,omitempty"` // on the held-out images, only with Config.MinRecall
+
 	Comparison *comparison.Table `json:"comparison,omitempty"` // with the student that the job continues
 	Choice     *wire.Choice      `json:"choice,omitempty"`     // only with Config.Run: if the job has evaluate.best, or its teacher is clearly ahead
 }
@@ -85,6 +87,9 @@ type Config struct {
 	Shares *Shares // what other workers have computed; nil: nothing
 	Stored bool    // the job's teacher.store is within reach, and has features that need not be computed again
 
+	// MinRecall asks for Report.Recalls, at these recalls or, if it points to nil, at the student's default ones.
+	MinRecall *confidence.Recalls
+
 	Mistakes *[]Mistake // gets those of the sheet, with their images; may be nil
 }
 
@@ -102,6 +107,9 @@ func Evaluate(ctx context.Context, j *setup.Job, folder storage.Bucket, c Config
 		})
 	}
 	r, err := e.measureAll(ctx, folder)
+	if err == nil && c.MinRecall != nil {
+		err = e.reach(ctx, folder, r)
+	}
 	if err == nil && j.Spec.Student.Continues {
 		r.Comparison, err = e.compareWithPrevious(ctx, folder)
 	}
@@ -430,35 +438,6 @@ func (e *evaluation) probe(m measured) (*float64, error) {
 	e.report("linear probe")
 	accuracy, err := model.Probe(m.training, m.test, model.DefaultProbeConfig(), e.Threads)
 	return &accuracy, err
-}
-
-// teacherWithHead measures the answers that the student has learned from.
-func (e *evaluation) teacherWithHead(ctx context.Context) error {
-	head, test, err := e.teacherHead(ctx, e.test)
-	if err != nil || len(test.Labels) == 0 {
-		return err
-	}
-	e.taught, e.teacherRecall = true, e.meanRecall(head, test)
-	if e.teacher, err = e.accuracy(head, test); err != nil || e.job.Spec.Teacher.Head.Own {
-		return err
-	}
-	return e.teacherWithoutHead(ctx)
-}
-
-// teacherHead returns the head that the job has fitted to its teacher, and the head's inputs for a held-out dataset. Images that compareImages has found
-// among the training images are left out.
-func (e *evaluation) teacherHead(ctx context.Context, d *dataset.Dataset) (*model.Classifier, model.Features, error) {
-	a, err := teach.AnswersOf(ctx, e.job, e.extraction(ctx))
-	if err != nil {
-		return nil, model.Features{}, err
-	}
-	f, err := e.headFeatures(ctx, d)
-	if err != nil {
-		return nil, model.Features{}, err
-	}
-	head := a.Head.For(nil)
-	head.Classes = e.classes
-	return head, f.Pick(e.unknown(f)), nil
 }
 
 // withHead is the accuracy of a classifier that is fitted as a student's is. The probe's fixed penalty overfits many features of few images:

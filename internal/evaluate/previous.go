@@ -41,17 +41,29 @@ func (e *evaluation) compareWithPrevious(ctx context.Context, folder storage.Buc
 	if err != nil {
 		return nil, err
 	}
-	e.network = "the old student"
-	before, err := e.side(ctx, old, oldRecord, d, numbers)
+	networks := []struct {
+		name   string
+		model  *model.Model
+		record *confidence.Record
+		side   *comparison.Side
+	}{{name: "the student", model: updated, record: record}, {name: "the old student", model: old, record: oldRecord}}
+	wanted, err := e.job.Spec.Evaluate.Recalls()
 	if err != nil {
 		return nil, err
 	}
-	e.network = "the student"
-	after, err := e.side(ctx, updated, record, d, numbers)
-	if err != nil {
-		return nil, err
+	for i := range networks {
+		n := &networks[i]
+		e.network = n.name
+		p, err := e.predictorAt(ctx, n.model, n.record, wanted, d, numbers)
+		if err == nil {
+			n.side, err = e.side(ctx, p, d, numbers)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("evaluate %s: %w", n.name, err)
+		}
+		wanted = n.side.Recalls // If the new student cannot reach them, the old one need not.
 	}
-	return comparison.Of(before, after), nil
+	return comparison.Of(networks[1].side, networks[0].side), nil
 }
 
 // commonImages returns the held-out images that measure the student. Without any, classifiers are compared on a sample of the training images.
@@ -70,8 +82,9 @@ func (e *evaluation) commonImages(ctx context.Context) (*dataset.Dataset, []int,
 	return e.job.Data, numbers, err
 }
 
-// side has the answers of a student with the bias of a record, which may be nil.
-func (e *evaluation) side(ctx context.Context, m *model.Model, r *confidence.Record, d *dataset.Dataset, numbers []int) (*comparison.Side, error) {
+// predictorAt returns that of a student with the bias of a record, which may be nil. Some images set its thresholds for the wanted recalls, if they can.
+// Both students get theirs from the same images, so that neither is ahead only because more were held out for it.
+func (e *evaluation) predictorAt(ctx context.Context, m *model.Model, r *confidence.Record, wanted confidence.Recalls, d *dataset.Dataset, numbers []int) (*model.Predictor, error) {
 	c, err := m.Classifier(nil)
 	if err != nil {
 		return nil, err
@@ -80,22 +93,44 @@ func (e *evaluation) side(ctx context.Context, m *model.Model, r *confidence.Rec
 		c.Confidence = &confidence.Record{Bias: r.Bias}
 	}
 	p := &model.Predictor{Model: m, Classifier: c}
-	side, observe := Observe(p)
-	_, err = p.Score(p.Results(ctx, images.FromNumbers(d, numbers), e.counting(len(numbers), "images")), func(a model.Answer) error {
-		if a.Origin.Group = e.groups[a.Sum]; d != e.test { // the students have learned these labels
+	if wanted = wanted.Of(c.Classes); len(wanted) == 0 || d != e.test {
+		return p, nil
+	}
+	calibrator := model.NewCalibrator(&model.Predictor{Model: m, Classifier: new(*c)})
+	err = e.answers(ctx, calibrator.Predictor, d, numbers, func(a model.Answer) error {
+		if a.Truth == (task.Truth{}) {
+			return nil
+		}
+		a.Truth.Group = a.Origin.Group
+		return calibrator.Add(a)
+	})
+	if _, operating, refusal := calibrator.Fit(wanted); refusal == nil { // The run's verdict reports a refusal.
+		p.Classifier = operating
+	}
+	return p, err
+}
+
+// answers hands take those of a predictor for some images, with their groups. Training images get no label, since the students have learned it.
+func (e *evaluation) answers(ctx context.Context, p *model.Predictor, d *dataset.Dataset, numbers []int, take func(model.Answer) error) error {
+	_, err := p.Score(p.Results(ctx, images.FromNumbers(d, numbers), e.counting(len(numbers), "images")), func(a model.Answer) error {
+		if a.Origin.Group = e.groups[a.Sum]; d != e.test {
 			a.Given = task.Truth{}
 		}
-		return observe(a)
+		return take(a)
 	})
-	if err != nil {
-		return nil, fmt.Errorf("evaluate %s: %w", e.network, err)
-	}
-	return side, nil
+	return err
+}
+
+// side has a predictor's answers for some images.
+func (e *evaluation) side(ctx context.Context, p *model.Predictor, d *dataset.Dataset, numbers []int) (*comparison.Side, error) {
+	side, observe := Observe(p)
+	return side, e.answers(ctx, p, d, numbers, observe)
 }
 
 // Observe returns a predictor's side of a comparison, and the function that adds an answer to it. Copies of an image count as one group.
 func Observe(p *model.Predictor) (*comparison.Side, func(model.Answer) error) {
 	side := comparison.NewSide(p.Task(), p.Classifier.Classes)
+	side.Recalls = p.Classifier.Recalls()
 	p.Options.Top = max(p.Options.Top, 2) // The AUC needs both probabilities, since the larger is often rounded to 1.
 	return side, func(a model.Answer) (err error) {
 		image := comparison.Image{Name: a.Name, Sum: a.Sum, Truth: a.Given}

@@ -7,6 +7,7 @@ import (
 	"pupil/internal/job/wire"
 	"pupil/internal/learn/confidence"
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/storage"
 )
 
@@ -48,6 +49,41 @@ func (e *evaluation) operate(ctx context.Context, student *model.Model, r *Repor
 		v.Findings, v.Brief, v.Caveats = append(v.Findings, finding), append(v.Brief, finding), append(v.Caveats, finding)
 	}
 	return nil
+}
+
+// reach measures the student in a folder at the recalls of Config.MinRecall, on the held-out images.
+func (e *evaluation) reach(ctx context.Context, folder storage.Bucket, r *Report) error {
+	final, m, err := e.load(ctx, folder)
+	if err != nil {
+		return err
+	}
+	choice := inference.Choice{MinRecall: *e.MinRecall}
+	own, err := final.Present(ctx)
+	if err != nil || len(choice.MinRecall) == 0 && (own == nil || own.Recalls() == nil || choice.MinRecall != nil) {
+		return err
+	}
+	c, err := m.Present(ctx)
+	if err != nil {
+		return err
+	}
+	if choice.MinRecall == nil {
+		choice.MinRecall = own.Recalls()
+	}
+	if err := choice.Adjust(c); err != nil && *e.MinRecall != nil {
+		return err
+	} else if err != nil { // The verdict says that the default cannot hold.
+		return nil
+	}
+	r.Points, e.network = c.Points(), "the student"
+	d, numbers, err := e.commonImages(ctx)
+	if err != nil || len(numbers) == 0 || d != e.test {
+		return err
+	}
+	side, err := e.side(ctx, &model.Predictor{Model: m, Classifier: c}, d, numbers)
+	if err == nil {
+		r.Recalls = side.Profile().Recalls
+	}
+	return err
 }
 
 // auc returns that of a classifier for two classes on some images, or nil if it has other classes, or the images lack one.

@@ -73,3 +73,32 @@ func (e *evaluation) withRows(f model.Features) model.Features {
 	}
 	return f.Pick(subset.Where(len(f.Sums), func(i int) bool { return file.Has(featurefile.Key(f.Sums[i])) }))
 }
+
+// teacherWithHead measures the answers that the student has learned from.
+func (e *evaluation) teacherWithHead(ctx context.Context) error {
+	head, test, err := e.teacherHead(ctx, e.test)
+	if err != nil || len(test.Labels) == 0 {
+		return err
+	}
+	e.taught, e.teacherRecall = true, e.meanRecall(head, test)
+	if e.teacher, err = e.accuracy(head, test); err != nil || e.job.Spec.Teacher.Head.Own {
+		return err
+	}
+	return e.teacherWithoutHead(ctx)
+}
+
+// teacherHead returns the head that the job has fitted to its teacher, and the head's inputs for a held-out dataset. Images that compareImages has found
+// among the training images are left out.
+func (e *evaluation) teacherHead(ctx context.Context, d *dataset.Dataset) (*model.Classifier, model.Features, error) {
+	a, err := teach.AnswersOf(ctx, e.job, e.extraction(ctx))
+	if err != nil {
+		return nil, model.Features{}, err
+	}
+	f, err := e.headFeatures(ctx, d)
+	if err != nil {
+		return nil, model.Features{}, err
+	}
+	head := a.Head.For(nil)
+	head.Classes = e.classes
+	return head, f.Pick(e.unknown(f)), nil
+}

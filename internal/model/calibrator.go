@@ -49,12 +49,24 @@ func (x *Calibrator) Add(a Answer) error {
 
 // Save replaces the classifier's record in the folder, with some default recalls; nil keeps those that it has. It stores nothing unless they can hold,
 // and returns what they cost. The predictors are of no use afterwards.
-func (x *Calibrator) Save(ctx context.Context, wanted confidence.Recalls) (r *confidence.Record, points []confidence.Point, err error) {
+func (x *Calibrator) Save(ctx context.Context, wanted confidence.Recalls) (*confidence.Record, []confidence.Point, error) {
+	r, c, err := x.Fit(wanted)
+	if err != nil {
+		return nil, nil, err
+	}
+	m := x.stored.Model
+	if h := x.stored.Classifier.Head; h != nil {
+		return r, c.points, h.Save(ctx, m.Folder, HeadFile)
+	}
+	return r, c.points, m.SaveConfidence(ctx, r)
+}
+
+// Fit is Save without storing anything. It returns the record, and the classifier that answers by it, with its recalls in use.
+func (x *Calibrator) Fit(wanted confidence.Recalls) (r *confidence.Record, c *Classifier, err error) {
 	if x.Images < LeastImages {
 		return nil, nil, fmt.Errorf("calibration needs at least %d labelled images that the classifier has not learned from, and got %d; label some new ones", LeastImages, x.Images)
 	}
-	m, c := x.stored.Model, x.stored.Classifier
-	if wanted != nil {
+	if c = x.stored.Classifier; wanted != nil {
 		c.setRecalls(wanted)
 	}
 	if x.all == nil {
@@ -63,16 +75,9 @@ func (x *Calibrator) Save(ctx context.Context, wanted confidence.Recalls) (r *co
 	} else if r, err = c.FitConfidence(x.all); err != nil {
 		return nil, nil, err
 	}
-	h := c.Head
-	if c.Confidence = r; h != nil {
-		h.Temper(r)
-		c = h.Classifier()
+	if c.Confidence = r; c.Head != nil {
+		c.Head.Temper(r)
+		c = c.Head.Classifier()
 	}
-	if err := c.UseRecalls(nil); err != nil {
-		return nil, nil, err
-	}
-	if h != nil {
-		return r, c.points, h.Save(ctx, m.Folder, HeadFile)
-	}
-	return r, c.points, m.SaveConfidence(ctx, r)
+	return r, c, c.UseRecalls(nil)
 }

@@ -83,5 +83,9 @@ func TestKeywords(t *testing.T) {
 		predict.Flags().AddFlag(predictCommand().Flag(name))
 	}
 	text += helppage.Keywords("Scoring", predict)
+	eval := evalCommand()
+	serve.Parent().AddCommand(eval)
+	ofRuns := "against best brief corruptions end-with-stdin full job json max-mb max-ms progress teacher test train write"
+	text += helppage.Keywords("Compare", eval, strings.Fields(ofRuns)...)
 	testfile.Golden(t, "../../deploy/python/pupil_vision/_worker.py", text, *updatePage, "go test ./worker/command -run Keywords -update")
 }

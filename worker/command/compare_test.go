@@ -35,6 +35,23 @@ func TestEvalOfStudent(t *testing.T) {
 	}
 }
 
+// A classifier's features are measured only on request.
+func TestEvalOfClassifierIsShort(t *testing.T) {
+	t.Parallel()
+	model, train, images := copied(t), clothes(t, 0, 4, "Shirt", "Coat"), clothes(t, 4, 10, "Shirt", "Coat")
+	succeeds(t, fails(fitHeadCommand(), model, train, "--c", "1"))
+	page := filepath.Join(t.TempDir(), "r.html")
+	text := printed(t, evalCommand(), model, "--train", train, "--test", images, "--html", page)
+	hasAll(t, text, "AUC: 0.", "recall, weakest class first")
+	hasAll(t, string(read(t, page)), "Recall against false alarms", "<svg")
+	for _, unwanted := range []string{"top-5", "k-NN", "retrieval", "verification", "rotation"} {
+		if strings.Contains(text+string(read(t, page)), unwanted) {
+			t.Errorf("%s was not asked for:\n%s", unwanted, text)
+		}
+	}
+	hasAll(t, printed(t, evalCommand(), model, "--train", train, "--test", images, "--full", "--corruptions=false"), "k-NN", "retrieval", "verification")
+}
+
 // The page shows the answers that classify gives, each mistake with its image.
 func TestEvalPageShowsOwnAnswers(t *testing.T) {
 	images, page := clothes(t, 0, 10, "Shirt", "Coat"), filepath.Join(t.TempDir(), "r.html")
@@ -59,17 +76,17 @@ func TestEvalRefuses(t *testing.T) {
 	broken := album(t, map[string][]byte{"near/1.png": square(t, 1), "far/1.png": []byte("x")})
 	stopped := album(t, map[string][]byte{wire.RecordName: []byte(`{"spec": {}}`)})
 	for want, args := range map[string][]string{
-		"is not a run":                         {teacher},
-		"has no student yet":                   {stopped},
-		"--train and --test are both required": {teacher, "--train", images},
-		"have 0 classes":                       {teacher, "--train", flat, "--test", images},
-		`the class "else"`:                     {teacher, "--train", images, "--test", more},
-		"1.png has no class":                   {teacher, "--train", images, "--test", flat},
-		"does not exist":                       {teacher, "--train", squaresAt(t, 0, 2), "--test", squaresAt(t, 5), "--html", flat + "/no/r.html"},
-		"no test image is left":                {teacher, "--train", images, "--test", images},
-		"no usable model":                      {flat, "--train", images, "--test", images},
-		"--broken skip to leave such":          {teacher, "--train", images, "--test", broken},
-		"--threads is 0":                       {teacher, "--threads", "0"},
+		"is not a run":                {teacher},
+		"has no student yet":          {stopped},
+		"give those with --test":      {teacher, "--train", images},
+		"have 0 classes":              {teacher, "--train", flat, "--test", images},
+		`the class "else"`:            {teacher, "--train", images, "--test", more},
+		"1.png has no class":          {teacher, "--train", images, "--test", flat},
+		"does not exist":              {teacher, "--train", squaresAt(t, 0, 2), "--test", squaresAt(t, 5), "--html", flat + "/no/r.html"},
+		"no test image is left":       {teacher, "--train", images, "--test", images},
+		"no usable model":             {flat, "--train", images, "--test", images},
+		"--broken skip to leave such": {teacher, "--train", images, "--test", broken},
+		"--threads is 0":              {teacher, "--threads", "0"},
 	} {
 		if err := fails(evalCommand(), args...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: got %v, want %q", args, err, want)

@@ -16,6 +16,7 @@ import (
 	"pupil/internal/cli/config"
 	"pupil/internal/evaluate"
 	"pupil/internal/job"
+	"pupil/internal/learn/confidence"
 	"pupil/internal/model/inference"
 	"pupil/internal/task/comparison"
 	"pupil/worker/evaluation"
@@ -30,6 +31,7 @@ type evalRequest struct {
 	html, teacher   string
 	jobFile         string
 	against         string
+	minRecall       confidence.Recalls
 	trial           evaluation.Trial
 	best            job.Evaluate // only its Best and limits
 	train, test     []string
@@ -46,6 +48,8 @@ func evalCommand() *cobra.Command {
 			"With --against, it compares the model with an old one on the --test images that neither has learned, and says which\n" +
 			"to ship. It prints each class, the difference with its 95% margin, the time per image and the size. Uneven classes\n" +
 			"are judged by their mean recall. Networks without a classifier are compared by how well they tell identities apart.\n\n" +
+			"With --min-recall, or for a model that has one, eval gives the recall that is reached and the false alarms. These\n" +
+			"then lead a comparison, in which a model that clearly misses the recall is worse.\n\n" +
 			"For a network without a classifier, eval reports how well its features separate the classes. The full evaluation\n" +
 			"has k-NN for several k, a linear probe, retrieval, pair verification, clustering, and robustness to rotation,\n" +
 			"occlusion and brightness at five strengths. Such a network gets it with --html, or with --train and --test. A\n" +
@@ -58,6 +62,7 @@ func evalCommand() *cobra.Command {
 		Example: "  pupil eval flowers --html report.html\n" +
 			"  pupil eval flowers --test new-photos/ --json\n" +
 			"  pupil eval flowers-2 --against flowers --test new-photos/ --html changes.html\n" +
+			"  pupil eval parts-2 --against parts --test new-parts/ --min-recall defective=0.98\n" +
 			"  pupil eval flowers --best --max-ms 100\n" +
 			"  pupil eval flowers/student --train photos/ --test held-out/ --teacher models/resnet50 --full",
 		Args: config.Args(1, "the folder of a run or of a student"),
@@ -89,6 +94,7 @@ func evalCommand() *cobra.Command {
 	f.Float64Var(&j.best.MaxMS, "max-ms", 0, "with --best, the mean milliseconds that the model may take per image, on one core of this machine")
 	f.Float64Var(&j.best.MaxMB, "max-mb", 0, "with --best, the megabytes that its weights may take")
 	teacherShareFlag(f)
+	config.AddMinRecall(f, &j.minRecall, "the model's own, or else that of --against")
 	return cmd
 }
 
@@ -98,7 +104,7 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 		return err
 	}
 	comparer := evaluation.Comparer{Runner: runner, Teacher: j.teacher, HTML: j.html, JSON: j.json, Full: j.full, Corruptions: given(cmd, "corruptions", cmd.Flags().GetBool)}
-	comparer.TeacherShare = given(cmd, "teacher-share", cmd.Flags().GetFloat64)
+	comparer.TeacherShare, comparer.MinRecall = given(cmd, "teacher-share", cmd.Flags().GetFloat64), j.minRecall
 	if j.html != "" && !inference.IsFolder(filepath.Dir(j.html)) {
 		return config.Usagef("--html is %q, but the folder %s does not exist; create it, or choose another", j.html, filepath.Dir(j.html))
 	}
@@ -202,7 +208,7 @@ func (j *evalRequest) try(cmd *cobra.Command, from string) error {
 }
 
 func (j *evalRequest) evaluate(cmd *cobra.Command, run *evaluate.Run, from string) error {
-	o, stop := evaluation.Options{Threads: j.runner.Threads, Cache: j.runner.Cache, Brief: j.brief, Write: j.write, HTML: j.html}, func() {}
+	o, stop := evaluation.Options{Threads: j.runner.Threads, Cache: j.runner.Cache, Brief: j.brief, Write: j.write, HTML: j.html, MinRecall: j.minRecall}, func() {}
 	if _, terminal := config.Terminal(cmd.ErrOrStderr()); terminal || j.progress {
 		o.Progress, stop = progress.ReportStatus(func(status string) { j.runner.Note(status) })
 	}

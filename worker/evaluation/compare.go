@@ -32,7 +32,7 @@ import (
 // Comparer measures how well the features of a student and its teacher separate classes, and prints the report.
 type Comparer struct {
 	*inference.Runner
-	inference.Choice // only its TeacherShare applies
+	inference.Choice // only its TeacherShare and MinRecall apply
 
 	Teacher     string // "": that of the run, or none
 	HTML        string // file for the report as a page; "": none
@@ -136,9 +136,12 @@ func (c *Comparer) Run(ctx context.Context, run *evaluate.Run) error {
 
 // verdictOf is what eval says of a run without --html, for the top of the page.
 func (c *Comparer) verdictOf(ctx context.Context, opened *setup.Job, trained storage.Bucket) (*report.Answers, error) {
-	r, err := evaluate.Evaluate(ctx, opened, trained, evaluate.Config{Threads: c.Threads, Cache: c.Cache, Brief: true, NoKNN: true})
+	r, err := evaluate.Evaluate(ctx, opened, trained, evaluate.Config{Threads: c.Threads, Cache: c.Cache, Brief: true, NoKNN: true, MinRecall: &c.MinRecall})
 	if err != nil || r.Verdict == nil || r.Classifier.Accuracy == nil {
 		return &report.Answers{}, err
+	}
+	if r.Recalls != nil { // The verdict is of the answers without them.
+		return &report.Answers{Findings: report.Operating(r), Next: r.Verdict.Next}, nil
 	}
 	return &report.Answers{Range: r.Classifier.Range, Findings: r.Verdict.Findings[1:], Next: r.Verdict.Next}, nil // the first one is the accuracy
 }

@@ -3,9 +3,11 @@ package evaluation
 import (
 	"fmt"
 	"io"
+	"strings"
 
 	"pupil/internal/evaluate"
 	"pupil/internal/job/wire"
+	"pupil/worker/evaluation/report"
 )
 
 // Print writes a report for people.
@@ -25,6 +27,9 @@ func Print(w io.Writer, r *evaluate.Report) {
 	if text := r.Classifier.Text(); text != "" {
 		fmt.Fprintf(w, "%-34s  %s\n", "accuracy on new images", text)
 	}
+	if c := r.Classifier; c != nil && c.AUC != nil {
+		fmt.Fprintf(w, "%-34s  %.3f\n", "AUC on new images", *c.AUC)
+	}
 	if r.Classifier == nil || r.Classifier.Source != wire.OwnClassifier {
 		printFeatures(w, r)
 	}
@@ -34,6 +39,9 @@ func Print(w io.Writer, r *evaluate.Report) {
 	fmt.Fprint(w, r.Fidelity.Text(), r.People.Text())
 	if v := r.Verdict; v != nil {
 		fmt.Fprint(w, "\n", v.Text())
+	}
+	if lines := report.Operating(r); lines != nil {
+		fmt.Fprintf(w, "\n%s\n", strings.Join(lines, "\n"))
 	}
 	fmt.Fprint(w, r.Comparison.Text())
 }

@@ -8,6 +8,7 @@ import (
 	"pupil/internal/base/disk"
 	"pupil/internal/evaluate"
 	"pupil/internal/job/setup"
+	"pupil/internal/learn/confidence"
 	"pupil/internal/learn/featurecache"
 	"pupil/worker/evaluation/report"
 )
@@ -20,11 +21,13 @@ type Options struct {
 	Write    bool                // add to the run what its user needs, such as a calibration and the sheet of mistakes
 	HTML     string              // file for a page with the score and the worst mistakes; "": none
 	Progress func(status string) // may be nil
+
+	MinRecall confidence.Recalls // nil: the student's default
 }
 
 // Evaluate measures a run's student on its held-out images.
 func Evaluate(ctx context.Context, r *evaluate.Run, o Options) (*evaluate.Report, error) {
-	c := evaluate.Config{Threads: o.Threads, Cache: o.Cache, Place: r.Place, Brief: o.Brief, NoKNN: classifies(r.Job)}
+	c := evaluate.Config{Threads: o.Threads, Cache: o.Cache, Place: r.Place, Brief: o.Brief, NoKNN: classifies(r.Job), MinRecall: &o.MinRecall}
 	if o.Write {
 		c.Run = r.Folder
 	}

@@ -14,6 +14,7 @@ import (
 	"pupil/internal/data/images"
 	"pupil/internal/data/partition"
 	"pupil/internal/evaluate"
+	"pupil/internal/learn/confidence"
 	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/task"
@@ -32,7 +33,10 @@ type Trial struct {
 	HTML       string   // file for the result as a page; "": none
 	JSON       bool
 
-	renames partition.Renames // of the old model's classes
+	// Of a comparison:
+	renames partition.Renames  // of the old model's classes
+	recalls confidence.Recalls // that both models are held to
+	proviso string             // see Compared.advice
 }
 
 // Entrant is a model in a Trial.
@@ -71,6 +75,7 @@ func (t *Trial) Alone(ctx context.Context, e Entrant, args []string) (err error)
 	if r.Score.Images == 0 {
 		return usage.Errorf("%s", r.Score.Text)
 	}
+	t.noteUnmeasured(e.side.Recalls, len(r.Recalls))
 	lines := append(r.Lines(), r.LeftOut.notes()...)
 	return t.print(r, strings.Join(lines, "\n"), func() (report.Page, error) {
 		var worst []evaluate.Mistake
@@ -82,6 +87,13 @@ func (t *Trial) Alone(ctx context.Context, e Entrant, args []string) (err error)
 		page.Galleries = []report.Gallery{report.WorstMistakes(worst)}
 		return page, t.illustrate(ctx, page.Galleries, test.Set, &e)
 	})
+}
+
+// noteUnmeasured says so if fewer recalls were measured than are wanted.
+func (t *Trial) noteUnmeasured(wanted confidence.Recalls, measured int) {
+	if measured < len(wanted) {
+		t.Note("the test images cannot measure all of --min-recall " + wanted.String() + "; that takes images with each class, and some without")
+	}
 }
 
 // answer puts the test images through a model, and gives it its side of the comparison.

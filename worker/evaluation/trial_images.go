@@ -97,7 +97,9 @@ func (t *Trial) openTest(ctx context.Context, args []string, entrants ...*Entran
 		return nil, err
 	}
 	test := &testSet{Set: set, renames: maps.Clone(t.renames)}
-	maps.DeleteFunc(test.renames, func(label, _ string) bool { return !slices.Contains(set.Classes, label) || slices.Contains(o.Known, label) })
+	maps.DeleteFunc(test.renames, func(label, _ string) bool {
+		return !slices.Contains(set.Classes, label) || slices.Contains(o.Known, label)
+	})
 	if err := t.sift(ctx, test, p, rule, o.Known); err != nil {
 		return nil, errors.Join(err, set.Close())
 	}

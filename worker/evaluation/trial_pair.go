@@ -11,10 +11,12 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
+	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/assume"
 	"pupil/internal/data/partition"
 	"pupil/internal/evaluate"
+	"pupil/internal/learn/confidence"
 	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/task"
@@ -69,6 +71,7 @@ func (t *Trial) Compare(ctx context.Context, old, updated Entrant, args []string
 		if err := t.answer(ctx, e, test); err != nil {
 			return nil, fmt.Errorf("%s: %w", e.Name, err)
 		}
+		e.side.Recalls = t.recalls
 	}
 	r := &Compared{Table: comparison.Of(old.side, updated.side), Identities: updated.predictor == nil, Changes: []Change{}, LeftOut: test.LeftOut}
 	if r.Table == nil && r.Identities {
@@ -76,13 +79,14 @@ func (t *Trial) Compare(ctx context.Context, old, updated Entrant, args []string
 	} else if r.Table == nil {
 		return nil, usage.Errorf("the labels of the test images measure nothing that the models know; give others to --test")
 	}
+	t.noteUnmeasured(t.recalls, len(r.Recalls))
 	if r.Old, r.New, err = costs(&old, &updated); err != nil {
 		return nil, err
 	}
 	for _, c := range comparison.Changes(old.side, updated.side) {
 		r.Changes = append(r.Changes, Change{c.Name, c.New.Label, c.Old.Answer, c.New.Answer, c.Gain()})
 	}
-	r.Advice = r.advice()
+	r.Advice = r.advice(t.proviso)
 	return r, t.print(r, r.text(), func() (report.Page, error) {
 		page := r.page()
 		page.Curves = []report.Curve{{Name: "old", Curve: old.side.Curve()}, {Name: "new", Curve: updated.side.Curve()}}
@@ -97,11 +101,7 @@ func (t *Trial) openPair(ctx context.Context, old, updated *Entrant) (err error)
 		if identities {
 			break
 		}
-		choice := t.Choice
-		if !inference.HoldsCascade(ctx, e.Model) && (e == old || inference.HoldsCascade(ctx, old.Model)) {
-			choice.TeacherShare = nil // It is for the other model.
-		}
-		if e.predictor, err = t.OpenPredictor(ctx, e.Model, choice); errors.Is(err, model.ErrNoClassifier) {
+		if e.predictor, err = t.OpenStored(ctx, e.Model, t.Choice); errors.Is(err, model.ErrNoClassifier) {
 			t.Note(e.Name + " has no classifier, so the two are compared by their features")
 			identities = true
 		} else if err != nil {
@@ -110,12 +110,49 @@ func (t *Trial) openPair(ctx context.Context, old, updated *Entrant) (err error)
 	}
 	if identities {
 		old.predictor, updated.predictor = nil, nil
-		return usage.Mark(cmp.Or(old.Model.CheckFeatures(), updated.Model.CheckFeatures()))
+		return usage.Mark(cmp.Or(t.Choice.Adjust(nil), old.Model.CheckFeatures(), updated.Model.CheckFeatures()))
 	}
 	if was, is := old.predictor.Task().Name(), updated.predictor.Task().Name(); was != is {
 		return usage.Errorf("the task of %s is %s, but that of %s is %s; only models for the same task can be compared", updated.Name, is, old.Name, was)
 	}
-	return t.rename(old, updated.predictor.Classifier.Classes)
+	if err := t.rename(old, updated.predictor.Classifier.Classes); err != nil {
+		return err
+	}
+	return t.adjust(old.predictor.Classifier, updated.predictor.Classifier, old.Name, updated.Name)
+}
+
+// adjust gives both classifiers the same operating point: the user's, or else that of the new one, or else that of the old one. If the old one cannot
+// take it, that answers as it does now.
+func (t *Trial) adjust(old, updated *model.Classifier, oldName, newName string) error {
+	if t.recalls = t.MinRecall; t.recalls == nil {
+		t.recalls = updated.Recalls()
+	}
+	if t.recalls == nil {
+		t.recalls = confidence.Recalls{}
+		for class, recall := range old.Recalls() {
+			t.recalls[cmp.Or(t.renames[class], class)] = recall
+		}
+	}
+	flag := "--min-recall " + system.Quote(cmp.Or(t.recalls.String(), confidence.NoRecalls))
+	if t.recalls.String() != updated.Recalls().String() {
+		t.proviso = ", with " + flag
+	}
+	var oldShare, newShare *float64
+	if old.Cascade() != nil {
+		oldShare = t.TeacherShare
+	}
+	if old.Cascade() == nil || updated.Cascade() != nil {
+		newShare = t.TeacherShare
+	}
+	if err := (inference.Choice{TeacherShare: newShare, MinRecall: t.recalls}).Adjust(updated); err != nil && len(t.MinRecall) == 0 && len(t.recalls) > 0 {
+		return fmt.Errorf("%s: %w; the comparison is for a model's own %s, unless you pass --min-recall %s", newName, err, plain.Text(flag), confidence.NoRecalls)
+	} else if err != nil {
+		return fmt.Errorf("%s: %w", newName, err)
+	}
+	if err := (inference.Choice{TeacherShare: oldShare, MinRecall: t.recalls.Of(old.Classes)}).Adjust(old); err != nil {
+		t.Note(fmt.Sprintf("%s: %v; it is compared as it answers without", oldName, err))
+	}
+	return nil
 }
 
 // rename gives the old model's classes the names that they have in the new one: those of the user, and other spellings.
@@ -187,11 +224,12 @@ func (e *Entrant) cost() (Cost, error) {
 }
 
 // advice says which model to ship. Of two that seem equally good, that is one that is clearly cheaper in time or size, and no dearer in the other.
-func (r *Compared) advice() string {
+// A proviso names the flag with which the new model was measured, if that is not its default.
+func (r *Compared) advice(proviso string) string {
 	const clearly = 1.5 // times
 	switch r.Verdict {
 	case comparison.Better:
-		return "Ship " + r.New.Model + "."
+		return "Ship " + r.New.Model + proviso + "."
 	case comparison.Worse:
 		return "Keep " + r.Old.Model + "."
 	}

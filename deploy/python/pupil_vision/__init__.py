@@ -9,6 +9,7 @@
 This package runs Pupil's programs, and its keywords are their flags: max_ms=20 is --max-ms 20, and for_ is --for.
 """
 
+from ._comparison import Comparison, compare
 from ._errors import Cancelled, Error, ImageError, UsageError
 from ._model import Model, load
 from ._results import Boxes, Classes, Identity, Mask, Number, Prediction, Score, Tags
@@ -18,6 +19,7 @@ __all__ = [
     "Boxes",
     "Cancelled",
     "Classes",
+    "Comparison",
     "Error",
     "Identity",
     "ImageError",
@@ -29,6 +31,7 @@ __all__ = [
     "Score",
     "Tags",
     "UsageError",
+    "compare",
     "load",
     "train",
     "update",

@@ -201,6 +201,17 @@ def test_score(model, photos):
         model.score(photos, labels="none")
 
 
+def test_compare(photos, tmp_path):
+    """A copy that takes bags for sneakers is worse, which is a result and no error."""
+    config = shutil.copytree(GIVEN / "classes", tmp_path / "swapped") / "config.json"
+    config.write_text(config.read_text().replace('"Bag"', '"?"').replace('"Sneaker"', '"Bag"').replace('"?"', '"Sneaker"'))
+    result = pupil.compare(config.parent, GIVEN / "classes", photos, html=tmp_path / "changes.html")
+    assert (result.verdict, result.measure, result.images) == ("worse", "accuracy", 60) and result.old - result.new > result.margin > 0
+    assert len(result.details["changes"]) == result.details["changed"] and "<img" in (tmp_path / "changes.html").read_text()
+    with pytest.raises(pupil.UsageError, match="without a label"):
+        pupil.compare(config.parent, GIVEN / "classes", photos, labels="none")
+
+
 def test_names_stay_text():
     names = ["<b>", 'a, "b"', "--c"]
     with pupil.load(GIVEN / "siglip", classes=names) as model:

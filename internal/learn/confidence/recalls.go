@@ -61,6 +61,17 @@ func (r Recalls) Check() error {
 	return nil
 }
 
+// Of returns the recalls of those answers that are among some names. It is never nil.
+func (r Recalls) Of(names []string) Recalls {
+	some := Recalls{}
+	for _, name := range names {
+		if recall, wanted := r[name]; wanted {
+			some[name] = recall
+		}
+	}
+	return some
+}
+
 // Names returns the names in their order.
 func (r Recalls) Names() []string { return slices.Sorted(maps.Keys(r)) }
 

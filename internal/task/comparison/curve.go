@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"pupil/internal/learn/confidence"
 	"pupil/internal/task"
 )
 
@@ -74,19 +75,5 @@ func (s *sample) auc(times []int) task.Part {
 	if odds[0] == nil || odds[1] == nil {
 		return task.Part{}
 	}
-	return task.Part{Value: area(odds[0], odds[1]), Count: min(len(odds[0]), len(odds[1]))}
-}
-
-// area is the chance that a positive image outranks a negative one, where a tie counts half.
-func area(positive, negative []float32) (sum float64) {
-	slices.Sort(negative)
-	for _, v := range positive {
-		below, _ := slices.BinarySearch(negative, v)
-		upTo := below
-		for upTo < len(negative) && negative[upTo] == v {
-			upTo++
-		}
-		sum += float64(below+upTo) / 2
-	}
-	return sum / float64(len(positive)*len(negative))
+	return task.Part{Value: confidence.AUC(odds[0], odds[1]), Count: min(len(odds[0]), len(odds[1]))}
 }

@@ -9,6 +9,7 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/target"
+	"pupil/internal/learn/confidence"
 	"pupil/internal/task"
 )
 
@@ -52,7 +53,7 @@ func (s *Side) Profile() *Profile {
 // Lines describes the profile to a reader, the most important figure first.
 func (p *Profile) Lines() (lines []string) {
 	for _, r := range p.Recalls {
-		lines = append(lines, r.text(p.Task))
+		lines = append(lines, r.Text(p.Task))
 	}
 	if p.Task != target.Classes {
 		return slices.Concat(lines, []string{p.Score.Text}, p.Score.Notes)
@@ -72,7 +73,8 @@ func (p *Profile) Lines() (lines []string) {
 	return append(lines, "recall, weakest class first: "+task.Some(recalls, listed))
 }
 
-func (r Reached) text(taskName string) string {
+// Text says what recall a model for some task has reached, and at what price.
+func (r Reached) Text(taskName string) string {
 	alarms := percent(r.FalseAlarms) + " of the other images"
 	if taskName == target.Boxes {
 		alarms = figure(taskName, FalseAlarms, r.FalseAlarms) + " per image"
@@ -82,5 +84,5 @@ func (r Reached) text(taskName string) string {
 		wanted = "which clearly misses the wanted %s"
 	}
 	return fmt.Sprintf("recall of %s: %s of %s (%.1f to %.1f), "+wanted+"; false alarms: %s",
-		plain.Text(r.Class), percent(r.Recall), plural.Count(r.Count, unit(taskName)), 100*r.Low, 100*r.High, exactly(r.Wanted), alarms)
+		plain.Text(r.Class), percent(r.Recall), plural.Count(r.Count, unit(taskName)), 100*r.Low, 100*r.High, confidence.Percent(r.Wanted), alarms)
 }

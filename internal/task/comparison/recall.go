@@ -25,7 +25,7 @@ type Reached struct {
 func (r Reached) Missed() bool { return r.High < r.Wanted }
 
 // reached measures those of some wanted recalls whose classes the images have, in the order of the names. The intervals count blocks, not images.
-func (s *sample) reached(wanted map[string]float64, blocks int) (list []Reached) {
+func (s *sample) reached(wanted confidence.Recalls, blocks int) (list []Reached) {
 	all := s.without(none)
 	for class, recall := range wanted {
 		if p := all.parts[class]; p.Count > 0 {

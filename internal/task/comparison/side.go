@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"pupil/internal/learn/confidence"
 	"pupil/internal/task"
 	"pupil/internal/task/classes"
 )
@@ -12,7 +13,7 @@ import (
 // Side collects one model's predictions.
 type Side struct {
 	// Recalls has the recall that the model is meant to reach for some of its classes. Their false alarms then lead a comparison.
-	Recalls map[string]float64
+	Recalls confidence.Recalls
 
 	task    task.Task
 	classes []string

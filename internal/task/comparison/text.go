@@ -11,6 +11,7 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/target"
+	"pupil/internal/learn/confidence"
 	"pupil/internal/task"
 )
 
@@ -62,7 +63,7 @@ func (t *Table) Lines() (lines []Line) {
 	}
 	for _, w := range t.Recalls {
 		class := plain.Short(plain.Text(w.Class))
-		lines = append(lines, t.line(fmt.Sprintf("(recall of %s, %s wanted)", class, exactly(w.Wanted)), w.Recall), t.line("(its "+t.name(w.FalseAlarms)+")", w.FalseAlarms))
+		lines = append(lines, t.line(fmt.Sprintf("(recall of %s, %s wanted)", class, confidence.Percent(w.Wanted)), w.Recall), t.line("(its "+t.name(w.FalseAlarms)+")", w.FalseAlarms))
 	}
 	return lines
 }
@@ -137,9 +138,6 @@ func figure(taskName, measure string, v float64) string {
 
 func percent(share float64) string { return fmt.Sprintf("%.1f%%", 100*share) }
 
-// exactly writes a share that the user has chosen.
-func exactly(share float64) string { return fmt.Sprintf("%.6g%%", 100*share) }
-
 func unit(taskName string) string {
 	if taskName == target.Boxes {
 		return "object"
@@ -169,11 +167,11 @@ func (t *Table) Findings(noun string) (findings []string) {
 		return findings
 	}
 	if t.Task == target.Classes {
-		add(true, "The new %s corrects %s and adds %d.", noun, plural.Count(t.Fixed, "mistake"), t.Broken)
+		add(t.Changed > 0, "The new %s corrects %s and adds %d.", noun, plural.Count(t.Fixed, "mistake"), t.Broken)
 	} else {
 		add(t.Changed > 0, "The new %s's answer is clearly better for %s, and clearly worse for %d.", noun, plural.Count(t.Fixed, "image"), t.Broken)
 	}
-	var fallen, missed []string
+	var fallen, missed, short []string
 	for _, r := range t.Classes {
 		if t.verdictOf(r) == Worse {
 			fallen = append(fallen, r.Class)
@@ -182,9 +180,12 @@ func (t *Table) Findings(noun string) (findings []string) {
 	for _, w := range t.Recalls {
 		if w.OldMisses && w.NewMisses {
 			missed = append(missed, w.Class)
+		} else if !w.NewMisses && w.Recall.New < w.Wanted {
+			short = append(short, w.Class)
 		}
 	}
 	add(fallen != nil && t.Verdict != Worse, "It has clearly lost on %s.", task.Some(fallen, listed))
+	add(short != nil, "Its recall of %s is lower than wanted, though chance could explain that.", task.Some(short, listed))
 	add(missed != nil, "Both clearly miss the wanted recall of %s; pupil calibrate sets it from images like these.", task.Some(missed, listed))
 	if auc, has := t.auc(); has && t.Recalls == nil && t.verdictOf(auc) != Undecided && t.verdictOf(auc) != t.Verdict {
 		add(true, "Its AUC is clearly %s, so the two differ in their thresholds too; --min-recall compares them at the recall that you need.", t.verdictOf(auc))

@@ -39,8 +39,8 @@ const (
 // Measures are what the features of one network reach on test images.
 type Measures struct {
 	KNN          []KNN               `json:"knn,omitempty"`
-	Probe        Classified          `json:"probe"`         // by a linear probe of the training images
-	Own          *Classified         `json:"own,omitempty"` // by the network's own classifier, where it has the same classes
+	Probe        Classified          `json:"probe"`                  // by a linear probe of the training images
+	Own          *Classified         `json:"own,omitempty"`          // by the network's own classifier, where it has the same classes
 	Retrieval    float64             `json:"retrieval_map,omitzero"` // mean average precision, see Retrieval
 	Verification verification.Result `json:"verification,omitzero"`
 	Clusters     Clusters            `json:"clusters,omitzero"`

@@ -89,8 +89,25 @@ func WriteScores(w io.Writer, title string, r *evaluate.Report, mistakes []evalu
 	if v := r.Verdict; v != nil {
 		p.Findings, p.Next = v.Findings, v.Next
 	}
+	p.Findings = append(Operating(r), p.Findings...)
 	return p.HTML(w)
 }
+
+// Operating has a run's lines about the recalls that its student is meant to reach, if there are any.
+func Operating(r *evaluate.Report) (lines []string) {
+	for _, p := range r.Points {
+		lines = append(lines, "With --min-recall, "+p.Text()+".")
+	}
+	for _, reached := range r.Recalls {
+		lines = append(lines, "Held-out "+reached.Text(r.Task)+".")
+	}
+	if r.Recalls != nil {
+		lines = append(lines, heldOutRecall)
+	}
+	return lines
+}
+
+const heldOutRecall = "Held-out images have set the threshold, so to check that the recall holds, give new ones to --test."
 
 func illustrate(m evaluate.Mistake) (illustrated, error) {
 	const side, quality = 240, 85
