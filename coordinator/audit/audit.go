@@ -20,7 +20,7 @@ import (
 	"pupil/internal/data/dataset"
 	"pupil/internal/job"
 	"pupil/internal/job/refit"
-	"pupil/storage/location"
+	"pupil/storage/buckets"
 )
 
 // Ledger is what the coordinators know of a run's steps.
@@ -146,7 +146,7 @@ func order(ctx context.Context, spec *job.Spec) (o dataset.Order, plan refit.Pla
 }
 
 func open(ctx context.Context, key, url string) (*dataset.Dataset, error) {
-	b, err := location.Open(ctx, url)
+	b, err := buckets.Open(ctx, url)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", key, err)
 	}

@@ -19,6 +19,7 @@ import (
 	"pupil/internal/model/inference"
 	"pupil/internal/task/tasks"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 )
 
@@ -218,7 +219,7 @@ func openPlace(ctx context.Context, place string) (storage.Bucket, error) {
 	if err != nil {
 		return nil, config.Usage(err)
 	}
-	return location.Open(ctx, url)
+	return buckets.Open(ctx, url)
 }
 
 func printJSON(w io.Writer, v any) error {

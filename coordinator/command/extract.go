@@ -14,6 +14,7 @@ import (
 	"pupil/internal/cli/config"
 	"pupil/internal/data/classname"
 	"pupil/internal/job/wire"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 )
 
@@ -85,7 +86,7 @@ func (l *extractRequest) validate() (err error) {
 			continue
 		}
 		if *place, err = location.FromPath(*place); err == nil {
-			_, err = location.Open(l.cmd.Context(), *place)
+			_, err = buckets.Open(l.cmd.Context(), *place)
 		}
 		if err != nil {
 			return config.Usagef("%s: %w", name, err)

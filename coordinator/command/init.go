@@ -31,6 +31,7 @@ import (
 	"pupil/internal/net/arch"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/weights"
 	"pupil/storage/location"
 )
@@ -220,13 +221,13 @@ func recogniseDetections(ctx context.Context, c *plan.Config) error {
 
 // isDetector reports whether a teacher is a detector in ONNX. It reads no other kind of weights, and leaves all errors to planning.
 func isDetector(ctx context.Context, teacher string) bool {
-	if weights.Name(teacher) {
+	if lookup.Name(teacher) {
 		return arch.IsDetector(teacher)
 	}
 	if _, err := os.Stat(filepath.Join(teacher, "model.onnx")); teacher == "" || err != nil && !strings.EqualFold(filepath.Ext(teacher), ".onnx") {
 		return false
 	}
-	m, err := weights.Open(ctx, teacher, weights.Options{})
+	m, err := lookup.Open(ctx, teacher, weights.Options{})
 	return err == nil && tasks.Traits(m.Config.Task).Detected
 }
 

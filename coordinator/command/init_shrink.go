@@ -10,6 +10,7 @@ import (
 
 	"pupil/coordinator/plan"
 	"pupil/internal/data/target"
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/pretrained"
 	"pupil/internal/zoo/weights"
 	"pupil/storage/npy"
@@ -59,7 +60,7 @@ func checkShrink(cmd *cobra.Command, c *plan.Config) error {
 		return nil
 	}
 	say := func(line string) { fmt.Fprintln(cmd.ErrOrStderr(), line) }
-	teacher, err := weights.Open(cmd.Context(), c.Teacher, weights.Options{Progress: pretrained.Lines(say)})
+	teacher, err := lookup.Open(cmd.Context(), c.Teacher, weights.Options{Progress: pretrained.Lines(say)})
 	if err != nil { // planning explains the error, and a job that exists has its own copy of the teacher
 		c.Faces = c.FaceFinder != ""
 	} else {

@@ -15,8 +15,8 @@ import (
 	"pupil/coordinator/history"
 	"pupil/coordinator/view"
 	"pupil/internal/base/sleep"
+	"pupil/storage/buckets"
 	"pupil/storage/checkpoint"
-	"pupil/storage/location"
 )
 
 // Site is what the page shows.
@@ -137,7 +137,7 @@ func (s *Site) checkpoints(w http.ResponseWriter, r *http.Request, leader *contr
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), time.Minute)
 	defer cancel()
-	b, err := location.Open(ctx, d.Storage)
+	b, err := buckets.Open(ctx, d.Storage)
 	if err != nil {
 		return err
 	}

@@ -13,7 +13,7 @@ import (
 	"pupil/coordinator/cluster"
 	"pupil/internal/job/wire"
 	"pupil/storage"
-	"pupil/storage/location"
+	"pupil/storage/buckets"
 )
 
 // Name is the file in a run's storage.
@@ -151,7 +151,7 @@ func (h *History) load(t *track, url string) {
 	ctx, cancel := context.WithTimeout(context.Background(), flushTimeout)
 	defer cancel()
 	var f file
-	b, err := location.Open(ctx, url)
+	b, err := buckets.Open(ctx, url)
 	if err == nil {
 		var data []byte
 		if data, err = storage.ReadAll(ctx, b, Name, maxBytes); err == nil {
@@ -312,7 +312,7 @@ func store(ctx context.Context, url string, f *file) error {
 	if err != nil {
 		return err
 	}
-	b, err := location.Open(ctx, url)
+	b, err := buckets.Open(ctx, url)
 	if err != nil {
 		return err
 	}

@@ -40,7 +40,7 @@ type Config struct {
 	Cores    int     // of each; 0: they are like this one
 	Memory   int64   // bytes of each; 0: as this one if Cores is 0, and else enough
 	HoldOut  float64 // share of the images that are held out; 0: by their number; negative: none
-	Teacher  string  // trained network to learn from, as weights.Open takes it, or None; "": one is chosen from the Hugging Face hub, if that answers
+	Teacher  string  // trained network to learn from, as lookup.Open takes it, or None; "": one is chosen from the Hugging Face hub, if that answers
 	Start    string  // weights to start from, likewise
 	Small    bool    // the student is to be as small and fast as can be had
 

@@ -14,7 +14,7 @@ import (
 	"pupil/internal/base/system"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/source"
-	"pupil/internal/learn/face"
+	"pupil/internal/learn/face/yunet"
 	"pupil/internal/learn/facecrop"
 	"pupil/internal/tools/testface"
 	"pupil/internal/tools/testfile"
@@ -27,7 +27,7 @@ func TestFaceRounds(t *testing.T) {
 		testfile.Write(t, fmt.Sprintf("%s/%d.png", folder, i), testface.PNG(t, testface.Draw(96, 96, testface.Face{Person: i, X: 8, Y: 16, Cell: 8})))
 	}
 	s, err := dataset.OpenSource(t.Context(), folder, source.Options{Labels: source.None})
-	finder, other := face.OpenFinder(t.Context(), testface.Finder(t), nil)
+	finder, other := yunet.Open(t.Context(), testface.Finder(t), nil)
 	if err := errors.Join(err, other); err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"pupil/internal/base/usage"
 	"pupil/internal/data/classname"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/target"
 	"pupil/internal/learn/featurefile"
 	"pupil/internal/task/boxfile"
@@ -58,7 +59,7 @@ func TestDetectionsBesideAnnotations(t *testing.T) {
 		t.Fatalf("%+v, %v", m.d.split, err)
 	}
 	want := target.Objects{Boxes: []target.Box{{Class: "cow", Box: target.Rect{0, 0, 0.5, 1}}}, Unsought: []string{"hen", "fox"}}.Encode()
-	if got, err := boxfile.Target(teacher, featurefile.Key(m.d.survey.checksums[0]), m.d.split.classes); got != want {
+	if got, err := boxfile.Target(teacher, dataset.Key(m.d.survey.checksums[0]), m.d.split.classes); got != want {
 		t.Errorf("%s, %v", got, err)
 	}
 	for _, same := range []bool{true, false} {

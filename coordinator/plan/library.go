@@ -28,6 +28,7 @@ import (
 	"pupil/internal/task/tasks"
 	"pupil/internal/zoo/hub"
 	"pupil/internal/zoo/hubref"
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/pretrained"
 	"pupil/internal/zoo/stock"
 	"pupil/internal/zoo/weights"
@@ -135,7 +136,7 @@ func (l *library) open(ctx context.Context, flag, address, folder string) (*reci
 	}
 	bar := l.Progress("downloading the weights", "kB")
 	resume := l.budget.pause()
-	found, err := weights.Open(ctx, address, weights.Options{Progress: func(done, total int64) { bar.Set(int(done/1000), int(total/1000)) }})
+	found, err := lookup.Open(ctx, address, weights.Options{Progress: func(done, total int64) { bar.Set(int(done/1000), int(total/1000)) }})
 	resume()
 	bar.Close()
 	switch {
@@ -198,7 +199,7 @@ func (l *library) open(ctx context.Context, flag, address, folder string) (*reci
 		slices.Reverse(model.Mean)
 		slices.Reverse(model.Std)
 	}
-	if weights.Name(address) && model.Finds { // which is small, so the job gets a copy and its workers download nothing
+	if lookup.Name(address) && model.Finds { // which is small, so the job gets a copy and its workers download nothing
 		address = filepath.Join(localPath(found.Folder.URL()), found.File)
 	}
 	if found.Pinned() != "" {
@@ -206,7 +207,7 @@ func (l *library) open(ctx context.Context, flag, address, folder string) (*reci
 		if model.SHA256, err = found.SHA256(ctx); err != nil {
 			return nil, fmt.Errorf("%s: %w", flag, err)
 		}
-	} else if !weights.Name(address) && !strings.Contains(address, "://") {
+	} else if !lookup.Name(address) && !strings.Contains(address, "://") {
 		if model.Location, err = l.keep(ctx, found, history, address, folder); err != nil {
 			return nil, fmt.Errorf("%s: copy the weights into the job folder: %w", flag, err)
 		}

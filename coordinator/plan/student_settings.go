@@ -17,6 +17,7 @@ import (
 	"pupil/internal/data/matters"
 	"pupil/internal/job"
 	"pupil/internal/net/arch"
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/weights"
 )
 
@@ -138,7 +139,7 @@ func (c Config) keeping(old settings.Flags, fixed bool) (_ Config, err error) {
 
 // startIsFixed reports whether the student to start from brings its own layers and input size, as a shrunk one does.
 func (c Config) startIsFixed(ctx context.Context) bool {
-	m, err := weights.Open(ctx, c.Start, weights.Options{Bare: true})
+	m, err := lookup.Open(ctx, c.Start, weights.Options{Bare: true})
 	return err == nil && m.Config.Architecture == arch.ONNX
 }
 

@@ -16,6 +16,7 @@ import (
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/source"
 	"pupil/internal/learn/face"
+	"pupil/internal/learn/face/yunet"
 	"pupil/internal/learn/facecrop"
 )
 
@@ -28,7 +29,7 @@ func (v *surveyor) readFaces(ctx context.Context) error {
 		return err
 	}
 	resume := v.budget.pause()
-	finder, err := face.OpenFinder(ctx, v.FaceFinder, v.notice)
+	finder, err := yunet.Open(ctx, v.FaceFinder, v.notice)
 	if resume(); err != nil {
 		return err
 	}

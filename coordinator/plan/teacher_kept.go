@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/data/dataset"
 	"pupil/internal/job"
 	"pupil/internal/learn/featurefile"
 	"pupil/internal/learn/unsure"
@@ -88,7 +89,7 @@ func inheritKept(ctx context.Context, old job.Kept, sums []string, rows map[stri
 		return err
 	}
 	for _, sum := range sums {
-		if key := featurefile.Key(sum); file.Has(key) {
+		if key := dataset.Key(sum); file.Has(key) {
 			row, err := file.Features(key)
 			if err != nil {
 				return err

@@ -11,6 +11,7 @@ import (
 	"pupil/internal/data/target"
 	"pupil/internal/job"
 	"pupil/internal/net/arch"
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/stock"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
@@ -78,13 +79,13 @@ func originOf(ctx context.Context, old *job.Spec) (*weights.Origin, error) {
 	}
 	o := weights.Options{SHA256: s.InitSHA256, Bare: true}
 	if s.Continues {
-		student, err := weights.Locate(ctx, s.Init, o)
+		student, err := lookup.Locate(ctx, s.Init, o)
 		if err != nil {
 			return nil, err
 		}
 		return weights.ReadOrigin(ctx, student.Folder)
 	}
-	m, err := weights.Open(ctx, s.Init, o)
+	m, err := lookup.Open(ctx, s.Init, o)
 	if err != nil {
 		return nil, err
 	} else if m.Config.BGR {

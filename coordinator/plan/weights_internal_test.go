@@ -13,6 +13,7 @@ import (
 	"pupil/internal/job/learned"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/weights"
 )
 
@@ -29,11 +30,11 @@ func TestWeightsAreCopied(t *testing.T) {
 		if err != nil || model.Location != want {
 			t.Fatalf("%s: %+v, %v", address, model, err)
 		}
-		original, err := weights.Open(t.Context(), address, weights.Options{})
+		original, err := lookup.Open(t.Context(), address, weights.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		copied, err := weights.Open(t.Context(), m.work.place(model), weights.Options{})
+		copied, err := lookup.Open(t.Context(), m.work.place(model), weights.Options{})
 		if err != nil || copied.Digest != original.Digest || copied.Config.Size != 28 {
 			t.Errorf("%s: the copy is another model: %v", address, err)
 		}

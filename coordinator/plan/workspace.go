@@ -11,7 +11,7 @@ import (
 	"pupil/internal/data/dataset"
 	"pupil/internal/job"
 	"pupil/internal/job/learned"
-	"pupil/internal/zoo/weights"
+	"pupil/internal/zoo/lookup"
 	"pupil/storage"
 	"pupil/storage/dir"
 )
@@ -72,7 +72,7 @@ func (w workspace) writeHistory(ctx context.Context, folder string, h learned.Hi
 
 // place is where a model is while the job's folder is being made.
 func (w workspace) place(model *recipe.Model) string {
-	if filepath.IsAbs(model.Location) || weights.Name(model.Location) || strings.Contains(model.Location, "://") {
+	if filepath.IsAbs(model.Location) || lookup.Name(model.Location) || strings.Contains(model.Location, "://") {
 		return model.Location
 	}
 	return w.path(model.Location)

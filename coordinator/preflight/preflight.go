@@ -17,6 +17,7 @@ import (
 	"pupil/internal/job/refit"
 	"pupil/internal/task/tasks"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 )
 
@@ -123,7 +124,7 @@ func (f *Findings) bytes(s *job.Spec, m dataset.Manifest) {
 
 // open opens a dataset; nil: it cannot be.
 func (f *Findings) open(ctx context.Context, key, url string) *dataset.Dataset {
-	b, err := location.Open(ctx, url)
+	b, err := buckets.Open(ctx, url)
 	if err == nil {
 		var d *dataset.Dataset
 		if d, err = dataset.Open(ctx, b); err == nil {

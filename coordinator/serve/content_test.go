@@ -17,8 +17,10 @@ import (
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
 	"pupil/internal/tools/testmodel"
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/checksum"
 	"pupil/storage/location"
 	"pupil/storage/served"
@@ -63,19 +65,19 @@ func TestUploadsKeepTheirContent(t *testing.T) {
 	moved, copies, err := u.Inputs(ctx, spec, true)
 	must(err)
 	read := func() error {
-		b, err := location.Open(ctx, moved.Dataset.Train)
+		b, err := buckets.Open(ctx, moved.Dataset.Train)
 		must(err)
 		d, err := dataset.Open(ctx, b)
 		for i := 0; err == nil && i < d.Count(); i++ {
 			_, _, err = d.Sample(ctx, i)
 		}
-		_, local := weights.Open(ctx, moved.Student.Init, weights.Options{})
-		b, _ = location.Open(ctx, copies.Teacher)
-		_, fromHub := weights.Open(ctx, spec.Teacher.Model, weights.Options{Copy: b})
+		_, local := lookup.Open(ctx, moved.Student.Init, weights.Options{})
+		b, _ = buckets.Open(ctx, copies.Teacher)
+		_, fromHub := lookup.Open(ctx, spec.Teacher.Model, weights.Options{Copy: b})
 		return errors.Join(err, local, fromHub)
 	}
 	must(read())
-	root, err := location.Open(ctx, info.URL)
+	root, err := buckets.Open(ctx, info.URL)
 	must(err)
 	files, err := root.List(ctx, "@inputs/")
 	must(err)
@@ -149,7 +151,7 @@ func TestUploadedTextTowers(t *testing.T) {
 	}
 	u.Storage = *info
 	reads := func(address, uploaded string) bool {
-		b, err := location.Open(ctx, uploaded)
+		b, err := buckets.Open(ctx, uploaded)
 		if err != nil {
 			t.Fatal(err)
 		}

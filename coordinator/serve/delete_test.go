@@ -8,7 +8,7 @@ import (
 	"pupil/coordinator/api"
 	"pupil/internal/job/wire"
 	"pupil/storage"
-	"pupil/storage/location"
+	"pupil/storage/buckets"
 )
 
 // TestLogsAndDelete reads and follows the logs in a run's storage, and then deletes the run with them.
@@ -29,7 +29,7 @@ func TestLogsAndDelete(t *testing.T) {
 	}
 	run, err := c.client.Submit(ctx, c.submission("a"))
 	must(err)
-	b, err := location.Open(ctx, run.Storage)
+	b, err := buckets.Open(ctx, run.Storage)
 	must(err)
 	line := func(second, text string) string {
 		return `{"time":"2026-01-01T00:00:0` + second + `Z","level":"INFO","msg":"` + text + `","step":7}` + "\n"

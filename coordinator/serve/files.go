@@ -20,6 +20,7 @@ import (
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/checksum"
 	"pupil/storage/location"
 	"pupil/storage/served"
@@ -108,7 +109,7 @@ func (s *server) results(w http.ResponseWriter, r *http.Request) {
 
 // checkStudent refuses to hand out a damaged student. serveFiles reports a run without any student.
 func checkStudent(ctx context.Context, run, place string) error {
-	b, err := location.Open(ctx, place)
+	b, err := buckets.Open(ctx, place)
 	if err != nil {
 		return err
 	}
@@ -124,7 +125,7 @@ func checkStudent(ctx context.Context, run, place string) error {
 
 // serveFiles serves the wanted keys of a place, but nothing outside it, and none of the coordinator's own files.
 func (s *server) serveFiles(w http.ResponseWriter, r *http.Request, place string, wanted func(key string) bool) {
-	bucket, err := location.Open(r.Context(), place)
+	bucket, err := buckets.Open(r.Context(), place)
 	if err != nil {
 		fail(w, err)
 		return

@@ -15,7 +15,7 @@ import (
 	"pupil/internal/base/sleep"
 	"pupil/internal/job/wire"
 	"pupil/storage"
-	"pupil/storage/location"
+	"pupil/storage/buckets"
 )
 
 // logs sends the workers' logs of a run, and with follow what they add.
@@ -30,7 +30,7 @@ func (s *server) logs(out *stream, r *http.Request, leader *control.Service) err
 	if err != nil {
 		return err
 	}
-	if reader.Bucket, err = location.Open(ctx, url); err != nil {
+	if reader.Bucket, err = buckets.Open(ctx, url); err != nil {
 		return err
 	}
 	records, err := reader.Next(ctx)
@@ -72,7 +72,7 @@ func (s *server) storageOf(ctx context.Context, state *cluster.State, name strin
 	if err != nil || linked {
 		return url, err
 	}
-	b, err := location.Open(ctx, url)
+	b, err := buckets.Open(ctx, url)
 	if err == nil {
 		_, err = storage.ReadAll(ctx, b, wire.RecordName, api.MaxBody)
 	}

@@ -9,7 +9,7 @@ import (
 	"pupil/internal/base/system"
 	"pupil/internal/job/wire"
 	"pupil/internal/tools/testfile"
-	"pupil/storage/location"
+	"pupil/storage/buckets"
 )
 
 // A coordinator that starts with its storage at another path finds its runs there, whether or not the old folder remains.
@@ -51,7 +51,7 @@ func TestStorageAtAnotherPath(t *testing.T) {
 			if r.Run == apart.Run {
 				want = apart.Storage
 			}
-			b, err := location.Open(ctx, want)
+			b, err := buckets.Open(ctx, want)
 			must(err)
 			record, err := wire.ReadRecord(ctx, b)
 			if must(err); r.Storage != want || r.Run != "plain" && record.Spec.Student.Init != n.config.Storage+weights {

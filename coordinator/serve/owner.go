@@ -16,6 +16,7 @@ import (
 	"pupil/internal/base/sleep"
 	"pupil/internal/base/usage"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/checkpoint"
 	"pupil/storage/location"
 )
@@ -139,7 +140,7 @@ func (s *server) mayDelete(ctx context.Context, state *cluster.State, run, url s
 	const quiet = 10 * time.Minute
 	if r := state.Run(run); r != nil && r.Found != nil && !r.Found.Done {
 		var files []storage.Object
-		if b, err := location.Open(ctx, url); err == nil {
+		if b, err := buckets.Open(ctx, url); err == nil {
 			files, _ = b.List(ctx, checkpoint.Folder+"/") // the deletion itself reports a storage that fails
 		}
 		if slices.ContainsFunc(files, func(o storage.Object) bool {

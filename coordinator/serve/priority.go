@@ -9,7 +9,7 @@ import (
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
 	"pupil/internal/job/wire"
-	"pupil/storage/location"
+	"pupil/storage/buckets"
 )
 
 // priority raises or lowers a run's priority. A run that has stopped or failed keeps the new one for when it is resumed.
@@ -53,7 +53,7 @@ func (s *server) recordPriority(ctx context.Context, run api.Run, priority int) 
 	}
 	ctx, cancel := context.WithTimeout(ctx, storagePatience)
 	defer cancel()
-	b, err := location.Open(ctx, run.Storage)
+	b, err := buckets.Open(ctx, run.Storage)
 	if err != nil {
 		return err
 	}

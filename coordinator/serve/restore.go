@@ -17,6 +17,7 @@ import (
 	"pupil/internal/base/sleep"
 	"pupil/internal/job/wire"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/checkpoint"
 	"pupil/storage/location"
 )
@@ -126,7 +127,7 @@ func (s *server) choose(ctx context.Context, entries []catalogue.Entry, state *c
 
 // unlisted returns the runs of the storage that the state lacks, the newest first. It also links the listed runs, which earlier releases did not.
 func (s *server) unlisted(ctx context.Context) ([]catalogue.Entry, error) {
-	b, err := location.Open(ctx, s.config.Storage)
+	b, err := buckets.Open(ctx, s.config.Storage)
 	if err != nil {
 		return nil, err
 	}

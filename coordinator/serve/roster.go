@@ -21,6 +21,7 @@ import (
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 )
 
@@ -115,7 +116,7 @@ const probePrefix = wire.InputsFolder + "/probe-"
 func (s *server) describeSelf(w http.ResponseWriter, r *http.Request) {
 	d := roster.Description{Member: s.self(), Identity: s.roster.record().Identity, Process: s.roster.process, Storage: s.config.Storage, Edition: job.Edition()}
 	if probe := r.URL.Query().Get("probe"); probe != "" {
-		if b, err := location.Open(r.Context(), s.config.Storage); err == nil {
+		if b, err := buckets.Open(r.Context(), s.config.Storage); err == nil {
 			_, err = storage.ReadAll(r.Context(), b, probePrefix+probe, 0)
 			d.Shares = err == nil
 		}
@@ -151,7 +152,7 @@ func (s *server) meet(ctx context.Context, address string) (d roster.Description
 	if d, err = s.askAt(ctx, address, ""); err != nil || d.Storage != s.config.Storage || !location.Local(d.Storage) {
 		return d, err
 	}
-	b, err := location.Open(ctx, s.config.Storage)
+	b, err := buckets.Open(ctx, s.config.Storage)
 	if err != nil {
 		return d, err
 	}

@@ -18,6 +18,7 @@ import (
 	"pupil/coordinator/stage"
 	"pupil/internal/job/wire"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/checkpoint"
 	"pupil/storage/location"
 )
@@ -98,7 +99,7 @@ func (s *server) enqueue(ctx context.Context, leader *control.Service, known *cl
 
 // clearDamage says why a run's results are not whole, and removes those that do not decode, which would fail the next evaluation.
 func clearDamage(ctx context.Context, url string) (fault string, err error) {
-	b, err := location.Open(ctx, url)
+	b, err := buckets.Open(ctx, url)
 	if err != nil {
 		return "", err
 	}
@@ -179,7 +180,7 @@ func (s *server) submission(in api.Submission) (cluster.Submission, error) {
 // place prepares the run's storage, and finds the checkpoint to begin from.
 func (s *server) place(ctx context.Context, sub *cluster.Submission, in api.Submission) error {
 	resume := in.Resume
-	b, err := location.Open(ctx, sub.Storage)
+	b, err := buckets.Open(ctx, sub.Storage)
 	if err != nil {
 		return refuse(api.Invalid, err.Error())
 	}

@@ -10,6 +10,7 @@ import (
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
 	"pupil/internal/zoo/hubref"
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/pretrained"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
@@ -66,7 +67,7 @@ func Pin(ctx context.Context, s, earlier *job.Spec, notice func(string)) (*job.S
 		if m.ref.Pinned() && *m.sha256 != "" {
 			continue
 		}
-		found, err := weights.Locate(ctx, *m.address, weights.Options{SHA256: *m.sha256, Progress: pretrained.Lines(notice)})
+		found, err := lookup.Locate(ctx, *m.address, weights.Options{SHA256: *m.sha256, Progress: pretrained.Lines(notice)})
 		if err == nil {
 			*m.address = found.Pinned()
 			*m.sha256, err = found.SHA256(ctx)
@@ -97,7 +98,7 @@ func (m *model) adopt(earlier []model, notice func(string)) {
 func Copy(ctx context.Context, s *job.Spec, run storage.Bucket, notice func(string)) error {
 	for _, m := range models(s) {
 		o := weights.Options{SHA256: *m.sha256, Copy: storage.Prefix(run, m.folder), Progress: pretrained.Lines(notice)}
-		if err := weights.Copy(ctx, m.ref.String(), o); err != nil {
+		if err := lookup.Copy(ctx, m.ref.String(), o); err != nil {
 			return fmt.Errorf("%s: %w", m.key, err)
 		}
 	}

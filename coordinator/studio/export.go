@@ -21,6 +21,7 @@ import (
 	"pupil/internal/learn/featurecache"
 	"pupil/internal/model"
 	"pupil/internal/net/target"
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/weights"
 )
 
@@ -187,7 +188,7 @@ func (s *Studio) copyStudent(ctx context.Context, number int, folder string, n n
 
 // renameClasses changes a student's config.json. That changes its digest, by which its other files know it.
 func renameClasses(ctx context.Context, folder string, n names) error {
-	before, err := weights.Open(ctx, folder, weights.Options{})
+	before, err := lookup.Open(ctx, folder, weights.Options{})
 	if err != nil {
 		return err
 	}
@@ -199,7 +200,7 @@ func renameClasses(ctx context.Context, folder string, n names) error {
 	if err := writeJSON(filepath.Join(folder, "config.json"), config); err != nil {
 		return err
 	}
-	after, err := weights.Open(ctx, folder, weights.Options{})
+	after, err := lookup.Open(ctx, folder, weights.Options{})
 	if err != nil {
 		return err
 	}

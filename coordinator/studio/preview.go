@@ -18,6 +18,7 @@ import (
 	"pupil/internal/data/target"
 	"pupil/internal/job"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/checkpoint"
 	"pupil/storage/location"
 )
@@ -202,5 +203,5 @@ func openFolder(ctx context.Context, folder string) (storage.Bucket, error) {
 	if err != nil {
 		return nil, err
 	}
-	return location.Open(ctx, url)
+	return buckets.Open(ctx, url)
 }

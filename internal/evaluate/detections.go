@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"pupil/internal/base/subset"
-	"pupil/internal/learn/featurefile"
+	"pupil/internal/data/dataset"
 	"pupil/internal/task/boxfile"
 	"pupil/internal/teach"
 )
@@ -43,10 +43,10 @@ func (e *evaluation) labelHeldOut(ctx context.Context) (numbers []int, targets m
 	if err != nil {
 		return nil, nil, err
 	}
-	numbers = subset.Spread(subset.Where(len(sums), func(i int) bool { return !e.seen[sums[i]] && file.Has(featurefile.Key(sums[i])) }), calibrating)
+	numbers = subset.Spread(subset.Where(len(sums), func(i int) bool { return !e.seen[sums[i]] && file.Has(dataset.Key(sums[i])) }), calibrating)
 	targets = map[string]string{}
 	for _, sum := range subset.Pick(sums, numbers) {
-		if targets[sum], err = boxfile.Target(file, featurefile.Key(sum), e.job.Data.Manifest().Classes); err != nil {
+		if targets[sum], err = boxfile.Target(file, dataset.Key(sum), e.job.Data.Manifest().Classes); err != nil {
 			return nil, nil, err
 		}
 	}

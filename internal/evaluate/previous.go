@@ -10,6 +10,7 @@ import (
 	"pupil/internal/data/images"
 	"pupil/internal/learn/confidence"
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/task"
 	"pupil/internal/task/comparison"
 	"pupil/storage"
@@ -34,7 +35,7 @@ func (e *evaluation) compareWithPrevious(ctx context.Context, folder storage.Buc
 		return nil, err
 	}
 	var oldRecord *confidence.Record
-	if folder, err := model.Open(ctx, e.job.Spec.Student.Init); err == nil { // a cluster may have only its weights
+	if folder, err := inference.Open(ctx, e.job.Spec.Student.Init); err == nil { // a cluster may have only its weights
 		oldRecord, _ = folder.OwnConfidence(ctx)
 	}
 	record, err := updated.OwnConfidence(ctx)

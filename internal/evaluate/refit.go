@@ -7,16 +7,17 @@ import (
 	"pupil/internal/data/dataset"
 	"pupil/internal/job/refit"
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/net/novelty"
 	"pupil/internal/zoo/hubref"
-	"pupil/internal/zoo/weights"
+	"pupil/internal/zoo/lookup"
 )
 
 // learnedTest reports whether a refit has shown the held-out images to a student, or to the weights that it started from. Unlike a history,
 // it also knows that of a student of an earlier release that has left its run.
 func (e *evaluation) learnedTest(ctx context.Context, m *model.Model) (bool, error) {
-	if start := e.job.Spec.Student.Init; !m.Refitted() && start != "" && !hubref.Explicit(start) && !weights.Name(start) {
-		if initial, err := model.Open(ctx, start); err == nil { // weights that have moved reveal nothing
+	if start := e.job.Spec.Student.Init; !m.Refitted() && start != "" && !hubref.Explicit(start) && !lookup.Name(start) {
+		if initial, err := inference.Open(ctx, start); err == nil { // weights that have moved reveal nothing
 			m = initial
 		}
 	}

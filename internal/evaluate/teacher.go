@@ -5,7 +5,6 @@ import (
 
 	"pupil/internal/base/subset"
 	"pupil/internal/data/dataset"
-	"pupil/internal/learn/featurefile"
 	"pupil/internal/model"
 	"pupil/internal/teach"
 )
@@ -71,7 +70,7 @@ func (e *evaluation) withRows(f model.Features) model.Features {
 	if file == nil {
 		return f
 	}
-	return f.Pick(subset.Where(len(f.Sums), func(i int) bool { return file.Has(featurefile.Key(f.Sums[i])) }))
+	return f.Pick(subset.Where(len(f.Sums), func(i int) bool { return file.Has(dataset.Key(f.Sums[i])) }))
 }
 
 // teacherWithHead measures the answers that the student has learned from.

@@ -6,6 +6,7 @@ import (
 	"path"
 
 	"pupil/storage"
+	"pupil/storage/buckets"
 	place "pupil/storage/location"
 )
 
@@ -16,7 +17,7 @@ func loadURL(address string, overrides []string) (*Spec, error) {
 	if err != nil {
 		return nil, fmt.Errorf("load job: %w", err)
 	}
-	bucket, err := place.Open(ctx, folder)
+	bucket, err := buckets.Open(ctx, folder)
 	if err != nil {
 		return nil, fmt.Errorf("load job: %w", err)
 	}

@@ -7,7 +7,7 @@ import (
 
 	"pupil/internal/base/disk"
 	"pupil/internal/base/system"
-	"pupil/internal/zoo/hub"
+	"pupil/internal/zoo/weights"
 	"pupil/storage"
 	"pupil/storage/location"
 )
@@ -27,7 +27,7 @@ func (m *Model) CopyFile(ctx context.Context, to storage.Bucket, name string) er
 
 // link makes a hard link to weights in the hub's cache, if it can. Other files may be overwritten in place, by an editor or by the next epoch of a training.
 func (m *Model) link(ctx context.Context, to storage.Bucket, name string) bool {
-	snapshot, ok := m.Folder.(*hub.Snapshot)
+	snapshot, ok := m.Folder.(weights.Repository)
 	u, err := url.Parse(to.URL())
 	if !ok || err != nil || !location.Local(to.URL()) || filepath.Ext(name) != ".safetensors" {
 		return false

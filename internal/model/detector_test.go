@@ -8,8 +8,10 @@ import (
 	"pupil/internal/data/images"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/texttower"
 	"pupil/internal/zoo/weights"
 )
@@ -19,7 +21,7 @@ func TestDetectors(t *testing.T) {
 	const width, height = 32, 24
 	for _, name := range []string{"owlvit", "owlv2"} {
 		folder, want := testmodel.Folder(t, name), testmodel.Outputs(t, name)
-		m, err := model.Open(t.Context(), folder)
+		m, err := inference.Open(t.Context(), folder)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -54,7 +56,7 @@ func TestDetectors(t *testing.T) {
 // embedTexts returns the unit vectors of testmodel.Texts.
 func embedTexts(t *testing.T, folder string) (all [][]float32) {
 	t.Helper()
-	source, err := weights.Open(t.Context(), folder, weights.Options{})
+	source, err := lookup.Open(t.Context(), folder, weights.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,7 +7,7 @@ import (
 
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/images"
-	"pupil/internal/learn/featurefile"
+	"pupil/internal/learn/stored"
 )
 
 // A teacher that is a file of features is a Model without a network, which can only Stream and Collect. Its features are never copied to a store.
@@ -15,16 +15,16 @@ import (
 // ErrNoRow is why an image is Broken for such a model.
 var ErrNoRow = errors.New("the teacher's file has no features for it")
 
-// OfFile returns such a model.
-func OfFile(file *featurefile.Teacher) *Model { return &Model{file: file} }
+// OfFile returns such a model, whose rows have a width.
+func OfFile(file stored.Rows, width int) *Model { return &Model{file: file, fileWidth: width} }
 
 // File returns the file of features that the model is, or nil for a network.
-func (m *Model) File() *featurefile.Teacher { return m.file }
+func (m *Model) File() stored.Rows { return m.file }
 
 // FeatureWidth is the number of the model's pooled features.
 func (m *Model) FeatureWidth() int {
 	if m.file != nil {
-		return m.file.Width
+		return m.fileWidth
 	}
 	return m.Network.Features()
 }
@@ -40,7 +40,7 @@ func (m *Model) streamFile(ctx context.Context, set *images.Set, take func(Resul
 			return fmt.Errorf("read %s: %w", item.Name, err)
 		}
 		r := Result{Name: item.Name, Label: item.Label, Target: item.Target, Sum: dataset.Sum(data)}
-		if key := featurefile.Key(r.Sum); !m.file.Has(key) {
+		if key := dataset.Key(r.Sum); !m.file.Has(key) {
 			r.Broken = fmt.Errorf("%s: %w", r.Name, ErrNoRow)
 		} else if r.Pooled, err = m.file.Features(key); err != nil {
 			return err

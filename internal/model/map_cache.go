@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"pupil/augment"
-	"pupil/internal/learn/featurefile"
+	"pupil/internal/data/dataset"
 	"pupil/internal/task"
 )
 
@@ -59,4 +59,4 @@ func (c *MapCache) Put(key uint64, m task.Map) bool {
 }
 
 // ShareKey names an image in a store.
-func ShareKey(sum string, by augment.Decoding) uint64 { return featurefile.Key(sum) + uint64(by) }
+func ShareKey(sum string, by augment.Decoding) uint64 { return dataset.Key(sum) + uint64(by) }

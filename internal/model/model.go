@@ -11,7 +11,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/learn/featurecache"
-	"pupil/internal/learn/featurefile"
+	"pupil/internal/learn/stored"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
 	"pupil/internal/net/nn"
@@ -19,7 +19,6 @@ import (
 	"pupil/internal/task"
 	"pupil/internal/task/detector"
 	"pupil/internal/task/tasks"
-	"pupil/internal/zoo/trained"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
 )
@@ -53,7 +52,8 @@ type Model struct {
 	convention yolo.Convention // of a detector's ONNX file
 	crowds     detector.Keeper // of a job with teacher.head.crowds
 
-	file *featurefile.Teacher // in place of a network, of a teacher that is a file of features
+	file      stored.Rows // in place of a network, of a teacher that is a file of features
+	fileWidth int
 
 	source   *weights.Model // nil: it was not opened by its name
 	base     string         // its Digest before any Resize
@@ -64,15 +64,9 @@ type Model struct {
 // ErrModel says that a folder holds no model that can be used. Test for it with errors.Is.
 var ErrModel = errors.New("no usable model")
 
-// Open reads a model that a user has named: a folder or a file, as path or URL, or the name of published weights; see
-// weights.Open. Weights that are not finite are refused.
-func Open(ctx context.Context, address string) (*Model, error) {
-	return OpenWith(ctx, address, weights.Options{})
-}
-
-// OpenWith is Open with options.
-func OpenWith(ctx context.Context, address string, o weights.Options) (*Model, error) {
-	opened, err := trained.Open(ctx, address, o)
+// Read opens the model that locate finds at an address. Weights that are not finite are refused.
+func Read(ctx context.Context, locate weights.Locator, address string, o weights.Options) (*Model, error) {
+	opened, err := locate.Open(ctx, address, o)
 	if errors.Is(err, storage.ErrNotFound) {
 		return nil, fmt.Errorf("%w in %s: give a weights file, or a model folder with %s and %s, such as a run's student folder: %w",
 			ErrModel, address, nn.ConfigFile, nn.WeightsFile, err)
@@ -80,18 +74,22 @@ func OpenWith(ctx context.Context, address string, o weights.Options) (*Model, e
 	if err != nil {
 		return nil, refuse(ctx, err)
 	}
-	m, err := usable(opened.Network, opened.State, opened.Config, opened.Folder, opened.File)
+	n, s, c, err := opened.Network()
+	if err != nil {
+		return nil, refuse(ctx, err)
+	}
+	m, err := usable(n, s, c, opened.Folder, opened.File)
 	if err != nil {
 		return nil, err
 	}
-	m.Digest, m.Notes, m.source, m.convention = opened.Digest, opened.Notes, opened.Source, opened.Source.Convention
-	if names := opened.Source.ImageNetClasses(); names != nil {
+	m.Digest, m.Notes, m.source, m.convention = opened.Digest, opened.Notes, opened, opened.Convention
+	if names := opened.ImageNetClasses(); names != nil {
 		m.Config.Classes = names
 	}
 	if opened.Revised != "" && o.Earlier {
 		m.revision = &revision{other: opened.Revised}
 	} else if opened.Revised != "" {
-		m.Digest, m.revision = opened.Revised, &revision{other: cmp.Or(opened.Source.Superseded, opened.Digest), address: address, options: o}
+		m.Digest, m.revision = opened.Revised, &revision{other: cmp.Or(opened.Superseded, opened.Digest), locate: locate, address: address, options: o}
 	}
 	m.base = m.Digest
 	if m.Config.Normalize == nil {

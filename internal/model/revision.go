@@ -11,6 +11,7 @@ import (
 // Its features have two digests, one for each way.
 type revision struct {
 	other   string // the digest that the model does not have
+	locate  weights.Locator
 	address string
 	options weights.Options
 }
@@ -32,7 +33,7 @@ func (m *Model) Match(ctx context.Context, digest string) error {
 	}
 	o := r.options
 	o.Earlier = true
-	old, err := OpenWith(ctx, r.address, o)
+	old, err := Read(ctx, r.locate, r.address, o)
 	if err != nil {
 		return err
 	}

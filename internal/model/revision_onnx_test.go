@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testonnx"
 )
@@ -21,7 +21,7 @@ func TestHeadsOfScoresStillMatch(t *testing.T) {
 	sum := func(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) }
 	old := sum([]byte(sum(config) + "  config.json\n" + sum(network) + "  model.onnx\n"))
 	for size, digest := range map[int]string{30: old, 60: sum([]byte(old + " at 60 pixels"))} {
-		m, err := model.Open(t.Context(), folder)
+		m, err := inference.Open(t.Context(), folder)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/nn"
 	"pupil/internal/tools/testfile"
@@ -26,7 +27,7 @@ func TestHeadOfTheEarlierPreparation(t *testing.T) {
 	}
 	testfile.Write(t, filepath.Join(folder, "model.safetensors"), data)
 	open := func(o weights.Options) *model.Model {
-		m, err := model.OpenWith(t.Context(), folder, o)
+		m, err := inference.OpenWith(t.Context(), folder, o)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -7,7 +7,6 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/net/arch"
-	"pupil/internal/zoo/trained"
 	"pupil/storage"
 )
 
@@ -21,15 +20,15 @@ func (m *Model) Resize(size int) error {
 	if size == m.Config.Size {
 		return nil
 	}
-	resized := trained.Model{Network: m.Network, Config: m.Config}
-	if err := resized.Resize(size); err != nil {
-		return err
-	}
-	view, err := resized.Config.PlainView()
+	network, config, err := m.Config.Resized(m.Network, size)
 	if err != nil {
 		return err
 	}
-	m.Network, m.Config, m.view, m.Digest, m.revision = resized.Network, resized.Config, view, digestAt(m.base, size), nil
+	view, err := config.PlainView()
+	if err != nil {
+		return err
+	}
+	m.Network, m.Config, m.view, m.Digest, m.revision = network, config, view, digestAt(m.base, size), nil
 	return nil
 }
 

@@ -17,6 +17,7 @@ import (
 	"pupil/internal/base/random"
 	"pupil/internal/data/images"
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/net/nn"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/teststudent"
@@ -198,7 +199,7 @@ func TestLoad(t *testing.T) {
 		t.Errorf("weights of another network: %v", err)
 	}
 	for _, folder := range []string{t.TempDir(), "/no/such/folder", "../net/nn"} {
-		if _, err := model.Open(t.Context(), folder); !errors.Is(err, model.ErrModel) || !strings.Contains(err.Error(), "config.json") {
+		if _, err := inference.Open(t.Context(), folder); !errors.Is(err, model.ErrModel) || !strings.Contains(err.Error(), "config.json") {
 			t.Errorf("%s: %v", folder, err)
 		}
 	}
@@ -218,7 +219,7 @@ func TestValuesThatOverflow(t *testing.T) {
 
 func ExampleModel_Stream() {
 	ctx := context.Background()
-	m, err := model.Open(ctx, "../../deploy/examples/fashion-teacher")
+	m, err := inference.Open(ctx, "../../deploy/examples/fashion-teacher")
 	if err != nil {
 		fmt.Println(err)
 		return

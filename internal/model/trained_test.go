@@ -13,6 +13,7 @@ import (
 	"pupil/internal/data/images"
 	"pupil/internal/data/target"
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/task/boxes"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testonnx"
@@ -21,7 +22,7 @@ import (
 func openDetector(t *testing.T, data []byte) (*model.Model, error) {
 	file := filepath.Join(t.TempDir(), "best.onnx")
 	testfile.Write(t, file, data)
-	return model.Open(t.Context(), file)
+	return inference.Open(t.Context(), file)
 }
 
 // spotted returns the boxes in a wide image with one blue square, which the network sees at half of its size and padded.
@@ -101,7 +102,7 @@ func configured(t *testing.T, data []byte, config string) *model.Predictor {
 	folder := t.TempDir()
 	testfile.Write(t, filepath.Join(folder, "model.onnx"), data)
 	testfile.Write(t, filepath.Join(folder, "config.json"), []byte(config))
-	m, err := model.Open(t.Context(), folder)
+	m, err := inference.Open(t.Context(), folder)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,6 +16,6 @@ func (s *Extraction) fileDetections() (a *Answers, err error) {
 	a = &Answers{Extraction: s, Head: &model.Head{Classes: classes, Width: width, Student: x.job.TeacherDigest}}
 	a.Head.Weights, a.Head.Bias = make([]float32, len(classes)*width), make([]float32, len(classes))
 	unlabelled := slices.DeleteFunc(slices.Sorted(slices.Values(s.numbers)), func(image int) bool { return x.targets[image] != "" })
-	a.Probabilities, a.Assigned, err = boxfile.Answers(x.teacher.File(), unlabelled, x.keys, len(classes))
+	a.Probabilities, a.Assigned, err = boxfile.Answers(x.job.TeacherFile, unlabelled, x.keys, len(classes))
 	return a, err
 }

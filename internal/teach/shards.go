@@ -22,7 +22,7 @@ import (
 	"pupil/internal/task"
 	"pupil/internal/task/detector"
 	"pupil/storage"
-	"pupil/storage/location"
+	"pupil/storage/buckets"
 )
 
 // Extractor computes the teacher's features of a job's images, alone or as one of a cluster's workers. They go into a store, by the content of their
@@ -180,7 +180,7 @@ func FeatureBucket(ctx context.Context, j *setup.Job) (storage.Bucket, error) {
 	if j.Spec.Teacher.Store == "" {
 		return storage.Prefix(j.Run(), wire.FeaturesFolder), nil
 	}
-	bucket, err := location.Open(ctx, j.Spec.Teacher.Store)
+	bucket, err := buckets.Open(ctx, j.Spec.Teacher.Store)
 	if err != nil {
 		return nil, fmt.Errorf("teacher.store: %w", err)
 	}

@@ -11,7 +11,7 @@ import (
 // Teacher is the teacher of a job that has one, on plain views.
 func Teacher(j *setup.Job) (*model.Model, error) {
 	if j.TeacherFile != nil {
-		return model.OfFile(j.TeacherFile), nil
+		return model.OfFile(j.TeacherFile, j.TeacherFile.Width), nil
 	}
 	m, err := model.NewModel(j.Teacher, j.TeacherState, j.TeacherConfig)
 	if err != nil {

@@ -17,8 +17,8 @@ func Mount(address string, b storage.Bucket) {
 	mounts.Store(b.URL(), b)
 }
 
-// mounted returns the bucket of a URL below a mount, or nil.
-func mounted(address string) storage.Bucket {
+// Mounted returns the bucket of a URL below a mount, or nil.
+func Mounted(address string) storage.Bucket {
 	for root, b := range mounts.Range {
 		if key, ok := Relative(address, root.(string)); ok {
 			return storage.Prefix(b.(storage.Bucket), key)
@@ -32,7 +32,7 @@ func Relative(address, root string) (key string, ok bool) {
 	if ok, _ := Within(address, root); !ok {
 		return "", false
 	}
-	u, _ := parse(address) // Within has parsed both
-	r, _ := parse(root)
+	u, _ := Parse(address) // Within has parsed both
+	r, _ := Parse(root)
 	return strings.TrimPrefix(strings.TrimPrefix(path.Clean("/"+u.Path), path.Clean("/"+r.Path)), "/"), true
 }

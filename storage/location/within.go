@@ -9,11 +9,11 @@ import (
 // Within says whether a URL is at or below another one: the same scheme, host and parameters, and a path below. A path with
 // ".." in it lies nowhere.
 func Within(address, prefix string) (bool, error) {
-	u, err := parse(address)
+	u, err := Parse(address)
 	if err != nil {
 		return false, fmt.Errorf("storage %q: %w", Redact(address), err)
 	}
-	p, err := parse(prefix)
+	p, err := Parse(prefix)
 	if err != nil {
 		return false, fmt.Errorf("storage %q: %w", Redact(prefix), err)
 	}

@@ -61,7 +61,7 @@ func (Secret) GoString() string { return "(secret)" }
 // MarshalText implements encoding.TextMarshaler.
 func (Secret) MarshalText() ([]byte, error) { return []byte("(secret)"), nil }
 
-// parameters are what a URL's query may hold, and the variables that stand in for each.
+// parameters are what a URL's query may hold, and the variables that stand in for each. None of these is a secret, so location.Redact shows them.
 var parameters = map[string][]string{
 	"endpoint":         {"PUPIL_S3_ENDPOINT", "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"},
 	"region":           {"PUPIL_S3_REGION", "AWS_REGION", "AWS_DEFAULT_REGION"},
@@ -72,9 +72,6 @@ var parameters = map[string][]string{
 	"profile":          {"PUPIL_S3_PROFILE", "AWS_PROFILE"},
 	"sts":              {"PUPIL_S3_STS", "AWS_ENDPOINT_URL_STS"},
 }
-
-// Parameter reports whether a URL's query may hold a parameter of that name. None of these is a secret.
-func Parameter(name string) bool { return parameters[name] != nil }
 
 // Parse reads a URL; getenv is os.Getenv but in tests. Its errors never repeat the value of a parameter that it does not
 // know, which may be a secret.

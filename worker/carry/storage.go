@@ -11,7 +11,7 @@ import (
 	"pupil/internal/job/setup"
 	"pupil/internal/job/wire"
 	"pupil/storage"
-	"pupil/storage/location"
+	"pupil/storage/buckets"
 )
 
 const shareAdvice = "all machines need the same files at this path; submit without --storage, so that a single coordinator serves them, or use s3://"
@@ -23,7 +23,7 @@ func (t *Trainer) openStorage(ctx context.Context, url string, spec *job.Spec) (
 			return nil, nil, fmt.Errorf("reach the cluster's storage: %w", err)
 		}
 	}
-	bucket, err := location.Open(ctx, url)
+	bucket, err := buckets.Open(ctx, url)
 	if err != nil {
 		return nil, nil, fmt.Errorf("storage of the run: %w", err)
 	}
@@ -68,7 +68,7 @@ func checkShards(ctx context.Context, url string, d *dataset.Dataset) error {
 	if d == nil {
 		return nil
 	}
-	bucket, err := location.Open(ctx, url)
+	bucket, err := buckets.Open(ctx, url)
 	if err != nil {
 		return err
 	}

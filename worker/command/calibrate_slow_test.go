@@ -19,6 +19,7 @@ import (
 	"pupil/internal/job/setup"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
 	"pupil/internal/tools/testfile"
@@ -38,7 +39,7 @@ func bestProbability(t *testing.T, model string) float64 {
 
 // exportedProbability is bestProbability by the graph that all runtimes' files are written from.
 func exportedProbability(t *testing.T, modelFolder string) float64 {
-	m, err := model.Open(t.Context(), modelFolder)
+	m, err := inference.Open(t.Context(), modelFolder)
 	succeeds(t, err)
 	e, err := exporter.New(console(exportCommand()), exporter.Options{Out: "model.onnx", Precision: string(export.Float32)})
 	succeeds(t, err)

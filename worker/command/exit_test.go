@@ -15,6 +15,7 @@ import (
 	"pupil/internal/cli/config"
 	"pupil/internal/model"
 	"pupil/internal/model/gallery"
+	"pupil/internal/model/inference"
 	"pupil/internal/net/nn"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/safetensors"
@@ -69,7 +70,7 @@ func TestExitCodes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m, err := model.Open(t.Context(), modelFolder)
+	m, err := inference.Open(t.Context(), modelFolder)
 	if err != nil {
 		t.Fatal(err)
 	}

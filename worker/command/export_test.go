@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
 	"pupil/internal/zoo/weights"
@@ -142,7 +143,7 @@ func TestExportRefuses(t *testing.T) {
 func TestExportEarlierHead(t *testing.T) {
 	modelFolder, file := copied(t), filepath.Join(t.TempDir(), "s.safetensors")
 	testfile.Write(t, filepath.Join(modelFolder, "config.json"), []byte(`{"pretrained_cfg": {"input_size": [1, 28, 28], "interpolation": "bicubic"}}`))
-	old, err := model.OpenWith(t.Context(), modelFolder, weights.Options{Earlier: true})
+	old, err := inference.OpenWith(t.Context(), modelFolder, weights.Options{Earlier: true})
 	if err != nil {
 		t.Fatal(err)
 	}

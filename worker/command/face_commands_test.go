@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/tools/testface"
 	"pupil/internal/tools/testfile"
 )
@@ -48,7 +48,7 @@ func TestExtractFaces(t *testing.T) {
 	// Aligned faces need no finder.
 	t.Setenv("HF_HUB_OFFLINE", "1")
 	t.Setenv("HF_HUB_CACHE", t.TempDir())
-	m, err := model.Open(t.Context(), modelFolder)
+	m, err := inference.Open(t.Context(), modelFolder)
 	succeeds(t, err)
 	for side, want := range map[int]string{m.Config.Size: "so they are taken for aligned faces", 2 * m.Config.Size: "warning: the images are squares"} {
 		text, messages, err := perform(extractCommand(), testface.PNG(t, testface.Draw(side, side)), modelFolder, "-")

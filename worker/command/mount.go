@@ -12,6 +12,7 @@ import (
 	"pupil/internal/job/wire"
 	"pupil/internal/ops/certificate"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 	"pupil/storage/served"
 )
@@ -81,7 +82,7 @@ func shares(ctx context.Context, remote storage.Bucket, url string) (bool, error
 	}
 	quick, cancel := context.WithTimeout(ctx, 5*time.Second) // a store that is closed to this machine would be retried for long
 	defer cancel()
-	if local, err := location.Open(quick, url); err == nil {
+	if local, err := buckets.Open(quick, url); err == nil {
 		if _, err := storage.ReadAll(quick, local, key, 0); err == nil && local.Delete(quick, key) == nil {
 			return true, nil
 		}

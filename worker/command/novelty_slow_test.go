@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/net/novelty"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/safetensors"
@@ -25,7 +26,7 @@ import (
 func TestExportsComeBack(t *testing.T) {
 	shoes, own, transformer := shoeModel(t), copied(t), t.TempDir()
 	fitInto(t, reader(t, "siglip"), clothes(t, 0, 20, "Sandal", "Sneaker"), transformer)
-	m, err := model.Open(t.Context(), own)
+	m, err := inference.Open(t.Context(), own)
 	if err != nil {
 		t.Fatal(err)
 	}

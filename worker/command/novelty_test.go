@@ -10,6 +10,7 @@ import (
 	"pupil/internal/base/random"
 	"pupil/internal/data/images"
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/nn"
 	"pupil/internal/net/novelty"
@@ -62,7 +63,7 @@ func shoeModel(t *testing.T) string {
 // The detector of a student's own classifier is a file next to it, which counts for that student only.
 func TestOwnDetector(t *testing.T) {
 	modelFolder := copied(t)
-	m, err := model.Open(t.Context(), modelFolder)
+	m, err := inference.Open(t.Context(), modelFolder)
 	if err != nil {
 		t.Fatal(err)
 	}

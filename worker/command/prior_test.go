@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/tools/testfile"
 )
 
@@ -14,7 +15,7 @@ func TestPrior(t *testing.T) {
 	t.Parallel()
 	photos, folder := clothes(t, 0, 2, "Coat", "Shirt"), t.TempDir()
 	copyTeacher(t, folder, "", "")
-	m, err := model.Open(t.Context(), folder)
+	m, err := inference.Open(t.Context(), folder)
 	succeeds(t, err)
 	store := func(bias string) {
 		testfile.Write(t, filepath.Join(folder, model.ConfidenceFile), []byte(`{"version": 1, "student": "`+m.Digest+`", "temperature": 2, "evidence": true,

@@ -14,8 +14,8 @@ import (
 	"pupil/internal/data/images"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
-	"pupil/internal/model"
 	"pupil/internal/model/gallery"
+	"pupil/internal/model/inference"
 	"pupil/internal/net/nn"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
@@ -50,7 +50,7 @@ func trainedOn(t *testing.T, imgs string) string {
 	spec, err := job.Load(file, nil)
 	must(err)
 	testfile.Write(t, filepath.Join(run, wire.RecordName), testfile.Marshal(t, wire.Record{Digest: spec.Digest(), Spec: spec}))
-	m, err := model.Open(t.Context(), teacher)
+	m, err := inference.Open(t.Context(), teacher)
 	must(err)
 	m.Config.Classes, m.Config.Provenance = nil, &nn.Provenance{Job: spec.Digest(), Dataset: d.Digest()}
 	folder := filepath.Join(run, wire.StudentFolder)

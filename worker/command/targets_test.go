@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/task"
 	"pupil/internal/tools/testfile"
 )
@@ -89,7 +89,7 @@ func TestTargetsOwnCalibration(t *testing.T) {
 	config := filepath.Join(copied(t), "config.json")
 	testfile.Write(t, config, bytes.Replace(read(t, config), []byte("{"), []byte(`{"version": 1, "task": "tags",`), 1))
 	modelFolder := filepath.Dir(config)
-	m, err := model.Open(t.Context(), modelFolder)
+	m, err := inference.Open(t.Context(), modelFolder)
 	succeeds(t, err)
 	thresholds := task.Calibration(slices.Repeat([]float64{1 - 1e-12}, len(m.Config.Classes)))
 	thresholds[len(thresholds)-1] = 1e-12

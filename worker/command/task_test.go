@@ -23,6 +23,7 @@ import (
 	"pupil/internal/teach"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 	"pupil/storage/mem"
 	"pupil/worker/carry"
@@ -46,7 +47,7 @@ func failsWith(t *testing.T, err error, want string) {
 func tempBucket(t *testing.T) storage.Bucket {
 	url, err := location.FromPath(t.TempDir())
 	succeeds(t, err)
-	b, err := location.Open(t.Context(), url)
+	b, err := buckets.Open(t.Context(), url)
 	succeeds(t, err)
 	return b
 }

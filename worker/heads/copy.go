@@ -13,11 +13,12 @@ import (
 	"pupil/internal/learn/drift"
 	"pupil/internal/learn/standin"
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/net/nn"
 	"pupil/internal/zoo/tokenizer"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
-	"pupil/storage/location"
+	"pupil/storage/buckets"
 )
 
 // ErrOccupied says that a folder holds something other than the model that is to be copied into it. Test for it with errors.Is.
@@ -116,7 +117,7 @@ func (c *Copy) Write(ctx context.Context, h *model.Head) error {
 		}
 	}
 	// The digest of weights that were named as a file leaves out what is next to them. That of their folder does not.
-	copied, err := model.OpenWith(ctx, location.Of(c.to), weights.Options{})
+	copied, err := inference.OpenWith(ctx, buckets.URL(c.to), weights.Options{})
 	if err == nil && c.model.Resized() {
 		err = copied.Resize(c.model.Config.Size)
 	}

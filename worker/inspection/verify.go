@@ -46,7 +46,7 @@ func Verify(ctx context.Context, c inference.Console, from string) (*Verified, e
 }
 
 func verifyForeign(ctx context.Context, c inference.Console, from string) (*Verified, error) {
-	m, err := model.OpenWith(ctx, from, weights.Options{Progress: pretrained.Lines(c.Say)})
+	m, err := inference.OpenWith(ctx, from, weights.Options{Progress: pretrained.Lines(c.Say)})
 	if err != nil {
 		return nil, err
 	}

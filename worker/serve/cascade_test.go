@@ -12,6 +12,7 @@ import (
 	"pupil/internal/data/images"
 	"pupil/internal/learn/cascade"
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/task/classes"
 	"pupil/internal/tools/testcascade"
 	"pupil/internal/tools/testfile"
@@ -26,7 +27,7 @@ type cascaded struct {
 
 func openCascade(t *testing.T) (c cascaded) {
 	t.Helper()
-	m, err := model.Open(t.Context(), testcascade.Write(t, "../../deploy/examples/fashion-teacher", 0))
+	m, err := inference.Open(t.Context(), testcascade.Write(t, "../../deploy/examples/fashion-teacher", 0))
 	if err == nil {
 		c.Predictor, err = m.OpenPredictor(t.Context(), nil)
 	}

@@ -8,19 +8,21 @@ import (
 
 	"pupil/internal/data/images"
 	"pupil/internal/learn/face"
+	"pupil/internal/learn/face/yunet"
 	"pupil/internal/model"
 	"pupil/internal/model/gallery"
+	"pupil/internal/model/inference"
 	"pupil/internal/tools/testface"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/serve"
 )
 
 func TestFaces(t *testing.T) {
-	m, err := model.Open(t.Context(), testface.Model(t, true))
+	m, err := inference.Open(t.Context(), testface.Model(t, true))
 	if err != nil {
 		t.Fatal(err)
 	}
-	finder, err := face.OpenFinder(t.Context(), testface.Finder(t), nil)
+	finder, err := yunet.Open(t.Context(), testface.Finder(t), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

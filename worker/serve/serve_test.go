@@ -27,13 +27,14 @@ import (
 	"pupil/internal/data/images"
 	"pupil/internal/model"
 	"pupil/internal/model/gallery"
+	"pupil/internal/model/inference"
 	"pupil/internal/task/classes"
 	"pupil/internal/tools/testfile"
 	"pupil/worker/serve"
 )
 
 var teacher = sync.OnceValues(func() (*model.Model, error) {
-	return model.Open(context.Background(), "../../deploy/examples/fashion-teacher")
+	return inference.Open(context.Background(), "../../deploy/examples/fashion-teacher")
 })
 
 func TestMain(m *testing.M) {
@@ -432,7 +433,7 @@ func TestTokens(t *testing.T) {
 }
 
 func Example() {
-	m, err := model.Open(context.Background(), "../../deploy/examples/fashion-teacher")
+	m, err := inference.Open(context.Background(), "../../deploy/examples/fashion-teacher")
 	if err != nil {
 		fmt.Println(err)
 		return

@@ -30,7 +30,7 @@ func reference(t *testing.T, w *world) *train.State {
 		outputs = append(outputs, h.Student)
 	}
 	var features, wanted [][]float32 // by head; wanted nil: none
-	student, err := w.student.NewTraining(s.Model, nettrain.Config{
+	student, err := nettrain.New(w.student.Graph(), s.Model, nettrain.Config{
 		Batch: lane, Outputs: outputs, Gradients: gradients, Statistics: statistics,
 		Loss: func(f, g [][]float32) (float64, error) {
 			features = nil

@@ -10,6 +10,7 @@ import (
 
 	"pupil/internal/job/wire"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 )
 
@@ -51,7 +52,7 @@ func Entries(ctx context.Context, root string, objects []storage.Object) ([]Entr
 
 // Locate returns where the run of a name is stored, if there is one.
 func Locate(ctx context.Context, root, name string) (url string, linked bool, err error) {
-	b, err := location.Open(ctx, root)
+	b, err := buckets.Open(ctx, root)
 	if err != nil {
 		return "", false, err
 	}
@@ -77,7 +78,7 @@ func Link(ctx context.Context, root, name, url string) error {
 	} else if within {
 		url = "./" + key
 	}
-	b, err := location.Open(ctx, root)
+	b, err := buckets.Open(ctx, root)
 	if err != nil {
 		return err
 	}
@@ -86,7 +87,7 @@ func Link(ctx context.Context, root, name, url string) error {
 
 // Unlink removes a run's link, if it has one.
 func Unlink(ctx context.Context, root, name string) error {
-	b, err := location.Open(ctx, root)
+	b, err := buckets.Open(ctx, root)
 	if err != nil {
 		return err
 	}

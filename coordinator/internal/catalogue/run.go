@@ -12,8 +12,8 @@ import (
 	"pupil/coordinator/internal/relocate"
 	"pupil/internal/job/wire"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/checkpoint"
-	"pupil/storage/location"
 )
 
 // Run is a run as its files describe it.
@@ -28,7 +28,7 @@ type Run struct {
 // Open reads a run's record. root is the coordinators' storage.
 func (e Entry) Open(ctx context.Context, root string) (_ *Run, err error) {
 	r := &Run{Entry: e}
-	if r.bucket, err = location.Open(ctx, e.Storage); err != nil {
+	if r.bucket, err = buckets.Open(ctx, e.Storage); err != nil {
 		return nil, err
 	}
 	if r.Record, err = wire.ReadRecord(ctx, r.bucket); err != nil {

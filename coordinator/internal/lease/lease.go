@@ -14,7 +14,7 @@ import (
 	"pupil/coordinator/api"
 	"pupil/internal/job/wire"
 	"pupil/storage"
-	"pupil/storage/location"
+	"pupil/storage/buckets"
 )
 
 const (
@@ -76,7 +76,7 @@ func (t *Table) Load(ctx context.Context) error {
 	if loaded {
 		return nil
 	}
-	b, err := location.Open(ctx, t.root)
+	b, err := buckets.Open(ctx, t.root)
 	if err != nil {
 		return err
 	}
@@ -107,7 +107,7 @@ func (t *Table) Load(ctx context.Context) error {
 // Set begins a lease, or replaces its uploads.
 func (t *Table) Set(ctx context.Context, name string, l api.Lease) error {
 	t.change(name, func(e *entry) { e.Lease, e.deadline = l, time.Now().Add(silence) })
-	b, err := location.Open(ctx, t.root)
+	b, err := buckets.Open(ctx, t.root)
 	if err != nil {
 		return err
 	}
@@ -150,7 +150,7 @@ func (t *Table) Over() map[string]api.Lease {
 
 // Remove forgets a lease that has been cleared up.
 func (t *Table) Remove(ctx context.Context, name string) error {
-	b, err := location.Open(ctx, t.root)
+	b, err := buckets.Open(ctx, t.root)
 	if err == nil {
 		err = b.Delete(ctx, filePrefix+name)
 	}

@@ -20,6 +20,7 @@ import (
 	"pupil/internal/base/stall"
 	"pupil/internal/base/system"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 )
 
@@ -58,7 +59,7 @@ type Mark struct {
 // use opens a storage for work, and gives up if it does not answer.
 func use(ctx context.Context, url string, work func(context.Context, storage.Bucket) error) error {
 	err := stall.Within(ctx, patience, func(ctx context.Context) error {
-		b, err := location.Open(ctx, url)
+		b, err := buckets.Open(ctx, url)
 		if err != nil {
 			return err
 		}

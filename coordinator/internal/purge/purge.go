@@ -24,6 +24,7 @@ import (
 	"pupil/internal/job/wire"
 	"pupil/internal/zoo/stock"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/checksum"
 	"pupil/storage/location"
 )
@@ -103,7 +104,7 @@ func NewPlan(ctx context.Context, root string, state *cluster.State, name, url s
 }
 
 func list(ctx context.Context, url string) ([]storage.Object, error) {
-	b, err := location.Open(ctx, url)
+	b, err := buckets.Open(ctx, url)
 	if err != nil {
 		return nil, err
 	}
@@ -164,7 +165,7 @@ func (p *Plan) addShared(ctx context.Context, root, key string, self *user, othe
 
 // isDefaultModel reports whether an upload is a complete copy of a default teacher or student.
 func isDefaultModel(ctx context.Context, url string) bool {
-	b, err := location.Open(ctx, url)
+	b, err := buckets.Open(ctx, url)
 	if err != nil {
 		return false
 	}
@@ -175,7 +176,7 @@ func isDefaultModel(ctx context.Context, url string) bool {
 
 // add plans to delete our files in a folder.
 func (p *Plan) add(ctx context.Context, url string, ours func(key string) bool) error {
-	b, err := location.Open(ctx, url)
+	b, err := buckets.Open(ctx, url)
 	if err != nil {
 		return err
 	}

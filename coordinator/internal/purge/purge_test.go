@@ -20,7 +20,7 @@ import (
 	"pupil/internal/tools/testfile"
 	"pupil/internal/zoo/stock"
 	"pupil/storage"
-	"pupil/storage/location"
+	"pupil/storage/buckets"
 )
 
 var feature = "features/" + strings.Repeat("a", 32) + "/" + strings.Repeat("b", 64) + ".f16"
@@ -38,7 +38,7 @@ func newSite(t *testing.T) *site {
 	folder := t.TempDir()
 	s := &site{T: t, folder: folder, url: system.FileURL(folder), state: cluster.New()}
 	var err error
-	s.bucket, err = location.Open(t.Context(), s.url)
+	s.bucket, err = buckets.Open(t.Context(), s.url)
 	s.must(err)
 	return s
 }

@@ -14,6 +14,7 @@ import (
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 )
 
@@ -90,7 +91,7 @@ func read(ctx context.Context, root, name, url string, r *cluster.Run) (user, er
 		u.add(r.Spec)
 	}
 	var data []byte
-	b, err := location.Open(ctx, url)
+	b, err := buckets.Open(ctx, url)
 	if err == nil {
 		data, err = storage.ReadAll(ctx, b, wire.RecordName, api.MaxBody)
 	}

@@ -16,6 +16,7 @@ import (
 	"pupil/coordinator/internal/owner"
 	"pupil/internal/job/wire"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 )
 
@@ -94,7 +95,7 @@ func formerRoot(ctx context.Context, root string, r cluster.Submission) (from st
 	if moved == r.Storage && uploaded { // the run has a storage of its own, and only its uploads have moved
 		return from, nil
 	}
-	copied, err := location.Open(ctx, moved)
+	copied, err := buckets.Open(ctx, moved)
 	if err != nil {
 		return "", err
 	}
@@ -146,7 +147,7 @@ func exists(ctx context.Context, place string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	b, err := location.Open(ctx, parent)
+	b, err := buckets.Open(ctx, parent)
 	if err != nil {
 		return false, err
 	}
@@ -156,7 +157,7 @@ func exists(ctx context.Context, place string) (bool, error) {
 
 // isStale reports whether a copy may lack files of the original, as it does after the run was resumed in a storage of its own.
 func isStale(ctx context.Context, copied storage.Bucket, original string) bool {
-	b, err := location.Open(ctx, original)
+	b, err := buckets.Open(ctx, original)
 	if err != nil {
 		return errors.Is(err, storage.ErrUnavailable)
 	}
@@ -193,7 +194,7 @@ func Rewrite(ctx context.Context, arrivals []Arrival) error {
 
 // RewriteIn corrects the URLs in the records and summaries below a folder.
 func (m Move) RewriteIn(ctx context.Context, folder string) error {
-	b, err := location.Open(ctx, folder)
+	b, err := buckets.Open(ctx, folder)
 	if err != nil {
 		return err
 	}

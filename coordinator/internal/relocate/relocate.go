@@ -15,6 +15,7 @@ import (
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 )
 
@@ -76,7 +77,7 @@ type Progress struct {
 // Copy copies the files that wanted accepts, and leaves the old ones as they are. After an interruption it continues with those that are missing or have
 // changed.
 func (m Move) Copy(ctx context.Context, wanted func(key string) bool, report func(Progress)) (p Progress, err error) {
-	from, err := location.Open(ctx, m.From)
+	from, err := buckets.Open(ctx, m.From)
 	if err != nil {
 		return p, err
 	}
@@ -132,7 +133,7 @@ func (m Move) destination(ctx context.Context) (_ storage.Bucket, _ map[string]s
 			err = fmt.Errorf("%w: %w", ErrDestination, err)
 		}
 	}()
-	to, err := location.Open(ctx, m.To)
+	to, err := buckets.Open(ctx, m.To)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -33,7 +33,7 @@ import (
 type Config struct {
 	Pictures   string // path or URL
 	Unlabelled string // path or URL of more images, without labels; "": none
-	Model      string // as weights.Open takes it; "": DefaultModel, or pixels alone if the hub does not answer; None: pixels alone
+	Model      string // as lookup.Open takes it; "": DefaultModel, or pixels alone if the hub does not answer; None: pixels alone
 	Size       int    // at which the model sees images; 0: its own
 	Next       int    // images to choose for labelling
 

@@ -16,6 +16,7 @@ import (
 	"pupil/internal/job/wire"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 )
 
@@ -129,7 +130,7 @@ func openFolder(ctx context.Context, place string) (storage.Bucket, error) {
 	if err != nil {
 		return nil, err
 	}
-	return location.Open(ctx, url)
+	return buckets.Open(ctx, url)
 }
 
 func openDataset(ctx context.Context, place string) (*dataset.Dataset, error) {

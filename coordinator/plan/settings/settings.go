@@ -14,8 +14,10 @@ import (
 	"pupil/coordinator/plan/intent"
 	"pupil/internal/job"
 	"pupil/internal/job/learned"
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 )
 
@@ -138,7 +140,7 @@ func beside(ctx context.Context, file string) (Flags, error) {
 	if err != nil {
 		return nil, err
 	}
-	folder, err := location.Open(ctx, url)
+	folder, err := buckets.Open(ctx, url)
 	if err != nil {
 		return nil, err
 	}
@@ -197,7 +199,7 @@ func OfStudent(ctx context.Context, address string) Flags {
 	if err != nil || h.Settings != nil || len(h.Images) == 0 && !h.Incomplete {
 		return h.Settings
 	}
-	m, err := weights.Locate(ctx, address, weights.Options{})
+	m, err := lookup.Locate(ctx, address, weights.Options{})
 	if err != nil {
 		return nil
 	}

@@ -14,6 +14,7 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/data/dataset"
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
 	"pupil/internal/teach/dryrun"
@@ -156,11 +157,11 @@ func (n *Network) Save(ctx context.Context, share float64, to storage.Bucket) er
 
 // SameSpace reports whether a network is a teacher itself, or has been trained to take that teacher's place.
 func SameSpace(ctx context.Context, network, teacher string) (bool, error) {
-	m, err := model.Open(ctx, network)
+	m, err := inference.Open(ctx, network)
 	if err != nil {
 		return false, err
 	}
-	t, err := model.Open(ctx, teacher)
+	t, err := inference.Open(ctx, teacher)
 	if err != nil {
 		return false, err
 	}

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/checkpoint"
-	"pupil/storage/location"
 )
 
 // bucket keeps the runs of a site, and can be struck.
@@ -25,7 +25,7 @@ type bucket interface {
 // corrupt changes a byte in the middle of the largest part of a run's newest whole checkpoint, and names the part. An older one must
 // be whole, too: a run that has lost its only checkpoint and its workers has nothing to continue from.
 func corrupt(ctx context.Context, run string) (string, error) {
-	b, err := location.Open(ctx, run)
+	b, err := buckets.Open(ctx, run)
 	if err != nil {
 		return "", err
 	}

@@ -11,6 +11,7 @@ import (
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 )
 
@@ -37,7 +38,7 @@ func placed(spec *job.Spec, run string) (_ *job.Spec, err error) {
 
 // digestOf hashes the names and contents of a folder of a run.
 func digestOf(ctx context.Context, run, folder string) (string, error) {
-	b, err := location.Open(ctx, run)
+	b, err := buckets.Open(ctx, run)
 	if err != nil {
 		return "", err
 	}
@@ -58,7 +59,7 @@ func digestOf(ctx context.Context, run, folder string) (string, error) {
 
 // evaluated hashes a student's folder, with all that its evaluation has added.
 func evaluated(ctx context.Context, run string) (string, error) {
-	b, err := location.Open(ctx, run)
+	b, err := buckets.Open(ctx, run)
 	if err == nil {
 		_, err = storage.ReadAll(ctx, b, wire.SummaryName, api.MaxBody)
 	}

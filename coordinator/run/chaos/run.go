@@ -18,6 +18,7 @@ import (
 	"pupil/internal/base/random"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 )
 
@@ -178,7 +179,7 @@ func Run(ctx context.Context, c Config) (*Report, error) {
 
 // checkEmpty makes sure that the store answers, and that nothing lies where the runs will.
 func (c Config) checkEmpty(ctx context.Context) error {
-	b, err := location.Open(ctx, c.Storage)
+	b, err := buckets.Open(ctx, c.Storage)
 	if err != nil {
 		return err
 	}
@@ -194,7 +195,7 @@ func (c Config) checkEmpty(ctx context.Context) error {
 
 // RemoveRuns deletes what the runs have left on a store.
 func (c Config) RemoveRuns(ctx context.Context) error {
-	b, err := location.Open(ctx, c.Storage)
+	b, err := buckets.Open(ctx, c.Storage)
 	if err != nil {
 		return err
 	}

@@ -16,6 +16,7 @@ import (
 	"pupil/internal/job/refit"
 	"pupil/internal/job/wire"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/checkpoint"
 	"pupil/storage/location"
 	"pupil/storage/served"
@@ -59,7 +60,7 @@ func OfFolder(ctx context.Context, folder string) (*job.Spec, audit.Ledger, erro
 	if err != nil {
 		return nil, none, usage.Errorf("--folder: %w", err)
 	}
-	b, err := location.Open(ctx, url)
+	b, err := buckets.Open(ctx, url)
 	if err != nil {
 		return nil, none, usage.Errorf("--folder: %w", err)
 	}

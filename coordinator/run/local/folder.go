@@ -25,6 +25,7 @@ import (
 	"pupil/internal/job/wire"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/checkpoint"
 	"pupil/storage/dir"
 	"pupil/storage/location"
@@ -73,7 +74,7 @@ func open(ctx context.Context, c Config, now time.Time) (*run, error) {
 	if err != nil {
 		return nil, refuse("--storage: %w", err)
 	}
-	b, err := location.Open(ctx, url)
+	b, err := buckets.Open(ctx, url)
 	if err != nil {
 		return nil, refuse("--storage: %w", err)
 	}

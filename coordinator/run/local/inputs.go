@@ -12,6 +12,7 @@ import (
 	"pupil/internal/job/wire"
 	"pupil/internal/learn/featurefile"
 	"pupil/internal/zoo/hubref"
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/pretrained"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
@@ -87,7 +88,7 @@ func checkWeights(ctx context.Context, notice func(string), url string, o weight
 		_, _, err := featurefile.Locate(ctx, url)
 		return err
 	}
-	m, err := weights.Locate(ctx, url, o)
+	m, err := lookup.Locate(ctx, url, o)
 	if err == nil {
 		for _, note := range m.Notes {
 			notice(note)

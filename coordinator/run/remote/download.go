@@ -20,6 +20,7 @@ import (
 	"pupil/internal/ops/phases"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/checkpoint"
 	"pupil/storage/location"
 	"pupil/storage/served"
@@ -116,7 +117,7 @@ func openPlace(ctx context.Context, place string) (storage.Bucket, error) {
 	if err != nil {
 		return nil, usage.Mark(err)
 	}
-	return location.Open(ctx, url)
+	return buckets.Open(ctx, url)
 }
 
 // finishedRun returns an error unless a run has a student. listed is nil for an old run that only the storage remembers.

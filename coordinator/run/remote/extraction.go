@@ -26,9 +26,11 @@ import (
 	"pupil/internal/job/wire"
 	"pupil/internal/learn/feature"
 	"pupil/internal/teach/extract"
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/pretrained"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 )
 
@@ -94,7 +96,7 @@ func openPacked(ctx context.Context, place string) (url string, d *dataset.Datas
 	if err != nil {
 		return "", nil
 	}
-	if b, err := location.Open(ctx, url); err == nil {
+	if b, err := buckets.Open(ctx, url); err == nil {
 		d, _ = dataset.Open(ctx, b)
 	}
 	return url, d
@@ -143,7 +145,7 @@ func readFeatures(ctx context.Context, run storage.Bucket, rows int) ([]float32,
 // job returns the job that extracts from a packed dataset.
 func (x *Extraction) job(ctx context.Context, train string) (*job.Spec, error) {
 	n := x.Network
-	found, err := weights.Locate(ctx, n.Address, weights.Options{Progress: pretrained.Lines(x.Client.Notice)})
+	found, err := lookup.Locate(ctx, n.Address, weights.Options{Progress: pretrained.Lines(x.Client.Notice)})
 	if err != nil {
 		return nil, usage.Errorf("--model: %w", err)
 	}
@@ -213,7 +215,7 @@ func (x *Extraction) openRun(ctx context.Context, r *api.Run, writes bool) (stor
 	if !writes {
 		return x.Client.Storage(r.Run), nil
 	}
-	return location.Open(ctx, r.Storage)
+	return buckets.Open(ctx, r.Storage)
 }
 
 // pack copies images to where the workers read them, and reports those that it leaves out.
@@ -237,7 +239,7 @@ func removeAll(ctx context.Context, b storage.Bucket) error {
 
 // CopyObject replaces an object at a URL. Unlike storage.Copy it does not trust one of the same size.
 func CopyObject(ctx context.Context, from storage.Bucket, url, key string) error {
-	to, err := location.Open(ctx, url)
+	to, err := buckets.Open(ctx, url)
 	if err != nil {
 		return err
 	}

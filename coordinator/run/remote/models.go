@@ -9,9 +9,10 @@ import (
 	"pupil/coordinator/stage"
 	"pupil/internal/base/usage"
 	"pupil/internal/job/wire"
-	"pupil/internal/zoo/hub"
+	"pupil/internal/zoo/hubref"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 )
 
@@ -27,7 +28,7 @@ func (c Client) submitStaged(ctx context.Context, in api.Submission) (*api.Run, 
 		return nil, err
 	}
 	in.DryRun = false
-	run, unreached := location.Open(ctx, planned.Storage)
+	run, unreached := buckets.Open(ctx, planned.Storage)
 	earlier := &wire.Record{}
 	if unreached == nil {
 		earlier, unreached = recordIn(ctx, run)
@@ -64,7 +65,7 @@ func (c Client) submitStaged(ctx context.Context, in api.Submission) (*api.Run, 
 
 // withoutHub reports whether a model could not be had here, but may be elsewhere.
 func withoutHub(err error) bool {
-	return errors.Is(err, storage.ErrUnavailable) || errors.Is(err, hub.ErrOffline)
+	return errors.Is(err, storage.ErrUnavailable) || errors.Is(err, hubref.ErrOffline)
 }
 
 // recordIn returns the record of a run, which is empty if there is none.

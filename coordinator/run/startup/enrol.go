@@ -20,7 +20,7 @@ import (
 	"pupil/internal/job/wire"
 	"pupil/internal/ops/certificate"
 	"pupil/internal/ops/invitation"
-	"pupil/storage/location"
+	"pupil/storage/buckets"
 )
 
 // Recall fills in what the data folder knows of this coordinator and its cluster. It first accepts the invitation, if the folder is new.
@@ -130,7 +130,7 @@ func (o *Options) checkStorage(ctx context.Context, c serve.Config) error {
 	if !o.record.Invited || o.record.Joined {
 		return nil
 	}
-	b, err := location.Open(ctx, c.Storage)
+	b, err := buckets.Open(ctx, c.Storage)
 	if err == nil {
 		_, err = b.List(ctx, wire.InputsFolder+"/probe-")
 	}

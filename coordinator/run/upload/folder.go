@@ -99,7 +99,7 @@ func (f *folder) has(ctx context.Context, want file) (intact bool, err error) {
 	return intact, nil
 }
 
-// Put is for weights.Copy, whose bodies can be read twice. The coordinator replaces a damaged file only once it has the file's sum, which that
+// Put is for lookup.Copy, whose bodies can be read twice. The coordinator replaces a damaged file only once it has the file's sum, which that
 // function stores last, so a refusal is noted for a second pass.
 func (f *folder) Put(ctx context.Context, name string, body io.Reader, _ int64) error {
 	again, ok := body.(io.Seeker)

@@ -18,10 +18,12 @@ import (
 	"pupil/internal/task"
 	"pupil/internal/teach/extract"
 	"pupil/internal/zoo/hubref"
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/pretrained"
 	"pupil/internal/zoo/stock"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/checksum"
 	"pupil/storage/dir"
 	"pupil/storage/location"
@@ -99,7 +101,7 @@ func (u *Uploader) Inputs(ctx context.Context, s *job.Spec, hubModels bool) (_ *
 }
 
 func (u *Uploader) dataset(ctx context.Context, key, url string) (string, error) {
-	from, err := location.Open(ctx, url)
+	from, err := buckets.Open(ctx, url)
 	if err != nil {
 		return "", err
 	}
@@ -135,7 +137,7 @@ func (u *Uploader) hold(ctx context.Context, folder string) error {
 }
 
 func (u *Uploader) model(ctx context.Context, key, url, sha256 string) (string, error) {
-	m, err := weights.Open(ctx, url, weights.Options{SHA256: sha256, Bare: true})
+	m, err := lookup.Open(ctx, url, weights.Options{SHA256: sha256, Bare: true})
 	if errors.Is(err, storage.ErrNotFound) {
 		u.missing(key, url)
 		return url, nil
@@ -190,7 +192,7 @@ func (u *Uploader) hubModel(ctx context.Context, key string, m Model, sha256 str
 	}
 	for range 2 { // see folder.Put
 		to.refused = nil
-		if err := weights.Copy(ctx, address, weights.Options{SHA256: sha256, Copy: to, Progress: pretrained.Lines(u.Notice)}); err != nil || to.refused == nil {
+		if err := lookup.Copy(ctx, address, weights.Options{SHA256: sha256, Copy: to, Progress: pretrained.Lines(u.Notice)}); err != nil || to.refused == nil {
 			return to.url, err
 		}
 	}
@@ -208,7 +210,7 @@ func (u *Uploader) imageTower(ctx context.Context, key, address, sha256 string) 
 	if err != nil {
 		return "", err
 	}
-	names, err := weights.CopyImageTower(ctx, address, weights.Options{SHA256: sha256, Copy: tower, Bare: true, Progress: pretrained.Lines(u.Notice)})
+	names, err := lookup.CopyImageTower(ctx, address, weights.Options{SHA256: sha256, Copy: tower, Bare: true, Progress: pretrained.Lines(u.Notice)})
 	if names == nil || err != nil {
 		return "", err
 	}

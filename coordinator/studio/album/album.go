@@ -19,7 +19,7 @@ const None = "none"
 type Config struct {
 	Pictures string // the folder
 	Cache    string // a folder for what is computed; it may be deleted at any time between runs
-	Teacher  string // as weights.Open takes it, or None; "": DINOv2
+	Teacher  string // as lookup.Open takes it, or None; "": DINOv2
 	Reader   string // a model with a text tower, likewise; "": SigLIP
 	Logger   *slog.Logger
 

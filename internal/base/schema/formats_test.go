@@ -21,6 +21,7 @@ import (
 	"pupil/internal/model/gallery"
 	"pupil/internal/net/nn"
 	"pupil/internal/tools/testfile"
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
@@ -80,7 +81,7 @@ func formatsOf(release string) []format {
 			for name, content := range map[string][]byte{"config.json": data, "model.safetensors": read(t, release+"/teacher/model.safetensors")} {
 				testfile.Write(t, filepath.Join(url, name), content)
 			}
-			m, err := weights.Open(t.Context(), url, weights.Options{})
+			m, err := lookup.Open(t.Context(), url, weights.Options{})
 			if err != nil {
 				return nil, err
 			}

@@ -17,6 +17,7 @@ import (
 	"pupil/internal/job/setup"
 	"pupil/internal/model/inference"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 )
 
@@ -48,7 +49,7 @@ func Command() *cobra.Command {
 			if run != "" {
 				url, err := location.FromPath(run)
 				if err == nil {
-					folder, err = location.Open(cmd.Context(), url)
+					folder, err = buckets.Open(cmd.Context(), url)
 				}
 				if err != nil {
 					return config.Usagef("--storage: %w", err)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"strconv"
 
 	"pupil/internal/data/classname"
 	"pupil/internal/data/duplicate"
@@ -73,6 +74,12 @@ func (m Image) WithContent(read func(context.Context) ([]byte, error)) Image {
 
 // Sum is the first 16 digits of the SHA-256 of an encoded image, by which it is known again.
 func Sum(data []byte) string { return firstDigits(sha256.Sum256(data)) }
+
+// Key returns the number for a Sum.
+func Key(sum string) uint64 {
+	key, _ := strconv.ParseUint(sum, 16, 64) // what is no checksum belongs to no image
+	return key
+}
 
 func firstDigits(sum [32]byte) string { return hex.EncodeToString(sum[:8]) }
 

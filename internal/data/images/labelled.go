@@ -18,6 +18,7 @@ import (
 	"pupil/internal/data/partition"
 	"pupil/internal/data/source"
 	"pupil/internal/data/target"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 )
 
@@ -146,7 +147,7 @@ func hasLayout(ctx context.Context, arg string) bool {
 	if err != nil {
 		return false
 	}
-	b, err := location.Open(ctx, url)
+	b, err := buckets.Open(ctx, url)
 	if err == nil {
 		_, err = dataset.Open(ctx, b)
 	}

@@ -21,6 +21,7 @@ import (
 	"pupil/internal/data/source"
 	"pupil/storage"
 	"pupil/storage/archive"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 )
 
@@ -118,7 +119,7 @@ func openFolder(ctx context.Context, folder string) (part, error) {
 		if err != nil {
 			return part{}, err
 		}
-		b, err := location.Open(ctx, url)
+		b, err := buckets.Open(ctx, url)
 		if err != nil {
 			return part{}, err
 		}
@@ -158,13 +159,13 @@ func openURL(ctx context.Context, address string) (part, error) {
 		at, rest = above, name+"/"+rest
 	}
 	if !IsImage(base) && !isTar(base) && pattern == "" {
-		b, err := location.Open(ctx, address)
+		b, err := buckets.Open(ctx, address)
 		if err != nil {
 			return part{}, err
 		}
 		return openBucket(ctx, address, b)
 	}
-	b, err := location.Open(ctx, parent)
+	b, err := buckets.Open(ctx, parent)
 	if err != nil {
 		return part{}, err
 	}

@@ -15,6 +15,7 @@ import (
 	"pupil/internal/base/bounded"
 	"pupil/internal/base/system"
 	"pupil/storage/archive"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 )
 
@@ -127,13 +128,13 @@ func openPlain(ctx context.Context, place string) (tree, error) {
 		return newFolder(system.FilePath(u.Path))
 	}
 	if err != nil {
-		_, err = location.Open(ctx, address) // says what is wrong without showing it
+		_, err = buckets.Open(ctx, address) // says what is wrong without showing it
 		return nil, err
 	}
 	// A URL may name an object: its bucket is opened one level higher.
 	parent, base := path.Split(strings.TrimRight(u.Path, "/"))
 	u.Path = strings.TrimRight(parent, "/")
-	b, err := location.Open(ctx, u.String())
+	b, err := buckets.Open(ctx, u.String())
 	if err != nil {
 		return nil, err
 	}

@@ -14,9 +14,10 @@ import (
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
 	"pupil/internal/zoo/hubref"
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
-	"pupil/storage/location"
+	"pupil/storage/buckets"
 )
 
 // File holds a History in a student's folder.
@@ -118,7 +119,7 @@ func open(ctx context.Context, address string, generations int) (History, error)
 	if address == "" || published(address) {
 		return History{}, nil
 	}
-	m, err := weights.Locate(ctx, address, weights.Options{})
+	m, err := lookup.Locate(ctx, address, weights.Options{})
 	if err != nil {
 		return History{Incomplete: !errors.Is(err, weights.ErrFormat)}, transient(ctx, err) // a file of features has no history either
 	}
@@ -215,7 +216,7 @@ func inherit(ctx context.Context, run storage.Bucket, record *wire.Record, gener
 }
 
 func openDataset(ctx context.Context, url string) *dataset.Dataset {
-	b, err := location.Open(ctx, url)
+	b, err := buckets.Open(ctx, url)
 	if err != nil {
 		return nil
 	}

@@ -8,6 +8,7 @@ import (
 	"pupil/internal/job/refit"
 	"pupil/internal/model"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 )
 
@@ -36,9 +37,9 @@ func Measured(ctx context.Context, m *model.Model) (*model.Model, error) {
 
 // parentOf opens the folder that contains the model's.
 func parentOf(ctx context.Context, m *model.Model) (storage.Bucket, error) {
-	parent, _, err := location.Split(location.Of(m.Folder))
+	parent, _, err := location.Split(buckets.URL(m.Folder))
 	if err != nil {
 		return nil, err
 	}
-	return location.Open(ctx, parent)
+	return buckets.Open(ctx, parent)
 }

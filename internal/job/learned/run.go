@@ -15,8 +15,10 @@ import (
 	"pupil/internal/job/refit"
 	"pupil/internal/job/wire"
 	"pupil/internal/zoo/hubref"
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 )
 
@@ -26,9 +28,9 @@ func RunOf(ctx context.Context, student storage.Bucket) (run storage.Bucket, rec
 	if p == nil {
 		return nil, nil, err
 	}
-	parent, _, err := location.Split(location.Of(student))
+	parent, _, err := location.Split(buckets.URL(student))
 	if err == nil {
-		run, err = location.Open(ctx, parent)
+		run, err = buckets.Open(ctx, parent)
 	}
 	if err == nil {
 		record, err = wire.ReadRecord(ctx, run)
@@ -184,5 +186,5 @@ func LocalPath(address string) string {
 }
 
 func published(address string) bool {
-	return hubref.Explicit(address) || strings.HasPrefix(address, weights.Scheme) || weights.Name(address)
+	return hubref.Explicit(address) || strings.HasPrefix(address, lookup.Scheme) || lookup.Name(address)
 }

@@ -53,7 +53,7 @@ func (g guarded) Create(ctx context.Context, key string, data []byte) error {
 	return storage.Create(ctx, g.Bucket, key, data)
 }
 
-// Unwrap lets location.Of find the store's parameters.
+// Unwrap lets buckets.URL find the store's parameters.
 func (g guarded) Unwrap() storage.Bucket { return g.Bucket }
 
 func (g guarded) check(key string) error {

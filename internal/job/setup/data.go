@@ -12,6 +12,7 @@ import (
 	"pupil/internal/data/target"
 	"pupil/internal/job/refit"
 	"pupil/internal/task/tasks"
+	"pupil/storage/buckets"
 	"pupil/storage/diskcache"
 	"pupil/storage/location"
 )
@@ -44,7 +45,7 @@ func (j *Job) openData(ctx context.Context) (err error) {
 
 // openDataset opens packed images, which are used in chunks of consecutive ones. Those of a store go through a cache on disk.
 func (j *Job) openDataset(ctx context.Context, key, url string) (*dataset.Dataset, error) {
-	b, err := location.Open(ctx, url)
+	b, err := buckets.Open(ctx, url)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", key, err)
 	}

@@ -77,7 +77,7 @@ func (j *Job) Untaught(ctx context.Context) (marks []bool, err error) {
 			return nil, err
 		}
 		for _, sum := range sums {
-			marks = append(marks, !j.TeacherFile.Has(featurefile.Key(sum)))
+			marks = append(marks, !j.TeacherFile.Has(dataset.Key(sum)))
 		}
 	}
 	if !slices.Contains(marks, true) {

@@ -6,6 +6,7 @@ import (
 
 	"pupil/internal/job/wire"
 	"pupil/internal/net/graph"
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/weights"
 	"pupil/storage/safetensors"
 )
@@ -16,7 +17,7 @@ func (j *Job) startAfresh(ctx context.Context, s *graph.State) error {
 	if err != nil {
 		return err
 	}
-	old, err := weights.Locate(ctx, j.Spec.Student.Init, o)
+	old, err := lookup.Locate(ctx, j.Spec.Student.Init, o)
 	if err != nil {
 		return err
 	}

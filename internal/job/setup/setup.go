@@ -32,8 +32,8 @@ import (
 	"pupil/internal/zoo/weights"
 	"pupil/loss"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/diskcache"
-	"pupil/storage/location"
 	"pupil/storage/npy"
 )
 
@@ -174,7 +174,7 @@ func modelCopy(ctx context.Context, run storage.Bucket, folder string) (storage.
 		return nil, err
 	}
 	if err == nil && *record.Models.ByFolder()[folder] != "" {
-		return location.Open(ctx, *record.Models.ByFolder()[folder])
+		return buckets.Open(ctx, *record.Models.ByFolder()[folder])
 	}
 	return storage.Prefix(run, folder), nil
 }

@@ -1,6 +1,6 @@
 // Package face finds faces with YuNet, and aligns them for a face network.
 //
-//	finder, err := face.OpenFinder(ctx, "", say)
+//	finder, err := yunet.Open(ctx, "", say)
 //	faces, err := finder.Find(img)
 //	crop := face.Align(img, faces[0], face.ArcFace(112), 112)
 //

@@ -11,6 +11,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/learn/face"
+	"pupil/internal/learn/face/yunet"
 	"pupil/internal/tools/testface"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
@@ -18,7 +19,7 @@ import (
 
 func open(t *testing.T) *face.Finder {
 	t.Helper()
-	f, err := face.OpenFinder(t.Context(), testface.Finder(t), nil)
+	f, err := yunet.Open(t.Context(), testface.Finder(t), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -154,12 +155,12 @@ func TestOpenFinder(t *testing.T) {
 		cut:            "cannot be used",
 		filepath.Join(testface.Model(t, true), "model.onnx"): "give YuNet",
 	} {
-		if _, err := face.OpenFinder(t.Context(), name, nil); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := yunet.Open(t.Context(), name, nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %q", name, err, want)
 		}
 	}
 	hub.Publish("opencv/face_detection_yunet", testhub.Model{Files: map[string][]byte{"face_detection_yunet_2023mar.onnx": testfile.Read(t, file)}})
-	if f, err := face.OpenFinder(t.Context(), "", nil); err != nil || f.Digest() != open(t).Digest() {
+	if f, err := yunet.Open(t.Context(), "", nil); err != nil || f.Digest() != open(t).Digest() {
 		t.Errorf("from the hub: %v", err)
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"pupil/internal/data/source"
 	"pupil/internal/learn/face"
 	"pupil/storage"
-	"pupil/storage/location"
+	"pupil/storage/buckets"
 )
 
 // The files of a saved Cropper.
@@ -44,7 +44,7 @@ func (c *Cropper) Save(ctx context.Context, to storage.Bucket) error {
 // Open reads a Cropper from the folder at a URL.
 func Open(ctx context.Context, url string) (*Cropper, error) {
 	const largest, mostPixels = 64 << 20, 1024
-	from, err := location.Open(ctx, url)
+	from, err := buckets.Open(ctx, url)
 	if err != nil {
 		return nil, err
 	}

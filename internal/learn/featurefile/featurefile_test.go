@@ -157,7 +157,7 @@ func packed(t *testing.T, side int, names ...string) (d *dataset.Dataset, keys [
 	w, err := dataset.NewWriter(b, dataset.WriterOptions{})
 	for i := 0; err == nil && i < len(names); i++ {
 		data := testfile.PNG(t, image.NewGray(image.Rect(0, 0, side, side+i)))
-		keys, err = append(keys, featurefile.Key(dataset.Sum(data))), w.Add(t.Context(), names[i], -1, data)
+		keys, err = append(keys, dataset.Key(dataset.Sum(data))), w.Add(t.Context(), names[i], -1, data)
 	}
 	if err == nil {
 		err = w.Close(t.Context())

@@ -25,6 +25,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/system"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/checksum"
 	"pupil/storage/location"
 	"pupil/storage/npy"
@@ -66,7 +67,7 @@ func Locate(ctx context.Context, address string) (folder storage.Bucket, files [
 	if err != nil {
 		return nil, nil, err
 	}
-	if folder, err = location.Open(ctx, parent); err != nil {
+	if folder, err = buckets.Open(ctx, parent); err != nil {
 		return nil, nil, err
 	}
 	files = []string{name, NamesOf(name)}

@@ -10,7 +10,6 @@ import (
 	"io"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 
 	"pupil/internal/base/disk"
@@ -76,18 +75,12 @@ func saveSums(file string, sums []string) error {
 	})
 }
 
-// Teacher is a File whose rows are found by the Key of a packed image.
+// Teacher is a File whose rows are found by the dataset.Key of a packed image.
 type Teacher struct {
 	*File
 	Notes []string // for the user: the images and rows that are not used
 
 	rows map[uint64]int32
-}
-
-// Key returns the number for a dataset.Sum.
-func Key(sum string) uint64 {
-	key, _ := strconv.ParseUint(sum, 16, 64) // what is no checksum belongs to no image
-	return key
 }
 
 // Teach pairs the rows with a job's packed images, which are in two places; test may be nil. It refuses a file that lacks most training images.
@@ -113,7 +106,7 @@ func (f *File) Teach(ctx context.Context, train, test *dataset.Dataset, places [
 		return nil, err
 	}
 	for i, sum := range sums { // copies of an image share its row
-		if row, ok := t.rows[Key(sum)]; ok {
+		if row, ok := t.rows[dataset.Key(sum)]; ok {
 			p.rows[i], p.faults[i] = row, none
 		}
 	}
@@ -145,7 +138,7 @@ func (t *Teacher) indexSums() bool {
 	}
 	for row, name := range t.names {
 		if t.faults[row] == none {
-			t.rows[Key(name[len(sumPrefix):])] = int32(row)
+			t.rows[dataset.Key(name[len(sumPrefix):])] = int32(row)
 		}
 	}
 	return true
@@ -171,7 +164,7 @@ func (t *Teacher) pair(names, sums []string, n int, places [2]string) (p *Pairin
 	}
 	for i, sum := range slices.Backward(sums) { // of two copies, the first counts
 		if row, ok := p.Row(i); ok {
-			t.rows[Key(sum)] = int32(row)
+			t.rows[dataset.Key(sum)] = int32(row)
 		}
 	}
 	return p, nil

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"pupil/internal/learn/feature"
-	"pupil/internal/learn/featurefile"
 )
 
 // ErrUnstored says that the bucket has failed. The vectors are kept for another try.
@@ -40,8 +39,16 @@ type Pass[T any] struct {
 	Compute        Compute[T]
 
 	// Given has the vectors of some items, which are neither computed nor stored, and so never reach another job. It may be nil.
-	Given *featurefile.Teacher
+	Given Rows
 }
+
+// Rows are features that were computed elsewhere, such as those of a featurefile.Teacher. They are found by the dataset.Key of their images.
+type Rows interface {
+	Has(key uint64) bool
+	Features(keys ...uint64) ([]float32, error)
+}
+
+func (p *Pass[T]) given(key uint64) bool { return p.Given != nil && p.Given.Has(key) }
 
 // Piece returns the nth piece of a size. A piece beyond the last is empty.
 func Piece[T any](items []T, n, size int) []T {
@@ -49,7 +56,7 @@ func Piece[T any](items []T, n, size int) []T {
 }
 
 // Has reports whether an item's vector is given, was added, or was in the bucket at the last Refresh.
-func (p *Pass[T]) Has(item T) bool { return p.Given.Has(p.Key(item)) || p.Store.Has(p.Key(item)) }
+func (p *Pass[T]) Has(item T) bool { return p.given(p.Key(item)) || p.Store.Has(p.Key(item)) }
 
 // Missing returns the items that no worker has stored.
 func (p *Pass[T]) Missing(ctx context.Context, items []T) ([]T, error) {
@@ -127,7 +134,7 @@ func (p *Pass[T]) read(ctx context.Context, find lookup, rows []float32, items [
 
 // append appends a given vector, or else a stored one.
 func (p *Pass[T]) append(ctx context.Context, rows []float32, key uint64) (_ []float32, found bool, err error) {
-	if !p.Given.Has(key) {
+	if !p.given(key) {
 		return p.Append(ctx, rows, key)
 	}
 	row, err := p.Given.Features(key)

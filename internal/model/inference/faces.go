@@ -9,6 +9,7 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/data/images"
 	"pupil/internal/learn/face"
+	"pupil/internal/learn/face/yunet"
 	"pupil/internal/model"
 	"pupil/internal/model/gallery"
 )
@@ -27,7 +28,7 @@ func (c Console) OpenFinder(ctx context.Context, file string, of *gallery.Faces)
 	if file == "" && of != nil && of.FinderFile != "" {
 		return face.NewFinder([]byte(of.FinderFile))
 	}
-	finder, err := face.OpenFinder(ctx, file, c.Say)
+	finder, err := yunet.Open(ctx, file, c.Say)
 	if err == nil && of != nil && of.Finder != finder.Digest() {
 		c.Note("the gallery was created with another file of the face finder, whose points may differ a little")
 	}

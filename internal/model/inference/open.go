@@ -10,11 +10,23 @@ import (
 	"pupil/internal/model"
 	"pupil/internal/model/gallery"
 	"pupil/internal/zoo/hubref"
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/pretrained"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 )
+
+// Open reads a model that a user has named: a folder or a file, as path or URL, or the name of published weights; see package lookup.
+func Open(ctx context.Context, address string) (*model.Model, error) {
+	return OpenWith(ctx, address, weights.Options{})
+}
+
+// OpenWith is Open with options.
+func OpenWith(ctx context.Context, address string, o weights.Options) (*model.Model, error) {
+	return model.Read(ctx, lookup.Locate, address, o)
+}
 
 // FollowHead prepares images as the head next to the model was fitted to them; see model.Model.FollowHead.
 func (c Console) FollowHead(ctx context.Context, m *model.Model) error {
@@ -26,7 +38,7 @@ func (c Console) FollowHead(ctx context.Context, m *model.Model) error {
 
 // OpenModel opens a student or a teacher, and reports downloads and what was assumed.
 func (c Console) OpenModel(ctx context.Context, address string) (*model.Model, error) {
-	m, err := model.OpenWith(ctx, address, weights.Options{Progress: pretrained.Lines(c.Say)})
+	m, err := OpenWith(ctx, address, weights.Options{Progress: pretrained.Lines(c.Say)})
 	if errors.Is(err, model.ErrModel) {
 		return nil, usage.Mark(err)
 	}
@@ -40,7 +52,7 @@ func (c Console) OpenModel(ctx context.Context, address string) (*model.Model, e
 // OpenFolder opens the folder of a run or a model, which may be one of the Hugging Face hub.
 func (c Console) OpenFolder(ctx context.Context, name string) (storage.Bucket, error) {
 	if hubref.Explicit(name) {
-		m, err := weights.Locate(ctx, name, weights.Options{Progress: pretrained.Lines(c.Say)})
+		m, err := lookup.Locate(ctx, name, weights.Options{Progress: pretrained.Lines(c.Say)})
 		if err != nil {
 			return nil, usage.Mark(err)
 		}
@@ -55,7 +67,7 @@ func OpenBucket(ctx context.Context, name string) (storage.Bucket, error) {
 	if err != nil {
 		return nil, usage.Mark(err)
 	}
-	folder, err := location.Open(ctx, url)
+	folder, err := buckets.Open(ctx, url)
 	return folder, usage.Mark(err)
 }
 
@@ -75,7 +87,7 @@ func OpenObject(ctx context.Context, name string) (storage.Bucket, string, error
 	if err := storage.ValidateKey(key); err != nil {
 		return nil, "", usage.Errorf("%q is not a file name: %w", location.Redact(name), err)
 	}
-	b, err := location.Open(ctx, parent)
+	b, err := buckets.Open(ctx, parent)
 	return b, key, usage.Mark(err)
 }
 

@@ -319,3 +319,9 @@ func (g *Graph) LogitBias() *Param {
 	}
 	return last.Bias
 }
+
+// Grid is the height and width of the ProjectedMap: that of the last feature map, up to a bound on what a loss on it costs.
+func (g *Graph) Grid() int {
+	const most = 4
+	return min(g.Shape(FeatureMap).H, most)
+}

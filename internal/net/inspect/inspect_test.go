@@ -31,7 +31,7 @@ var small = arch.Config{Architecture: "mobilenet_v2_cifar", Width: 0.5, Outputs:
 func TestMemoryIsThatOfTheGraphs(t *testing.T) {
 	n := mustNew(t, small)
 	s := n.NewState()
-	training, err := n.NewTraining(s, train.Config{
+	training, err := train.New(n.Graph(), s, train.Config{
 		Batch: 4, Outputs: []graph.Output{graph.Logits}, Gradients: make([]float32, len(s.Params)),
 		Statistics: make([]float32, len(s.Buffers)),
 		Loss:       func(_, _ [][]float32) (float64, error) { return 0, nil },
@@ -154,7 +154,7 @@ func TestMemoryOfAMap(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	graph, err := n.TrainingBytes(batch, outputs)
+	graph, err := train.Bytes(n.Graph(), train.Config{Batch: batch, Outputs: outputs})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -125,7 +125,7 @@ func (r *Report) train(n *nn.Network, c Config) error {
 	for _, o := range c.Outputs {
 		r.Outputs = append(r.Outputs, o.String())
 	}
-	activations, err := n.TrainingBytes(c.Batch, c.Outputs)
+	activations, err := train.Bytes(n.Graph(), train.Config{Batch: c.Batch, Outputs: c.Outputs})
 	if err != nil {
 		return err
 	}

@@ -61,7 +61,7 @@ func newMapStep(t testing.TB, n *nn.Network, s *graph.State, c train.Config) *ma
 		return m.loss, nil
 	}
 	var err error
-	if m.Training, err = n.NewTraining(s, c); err != nil {
+	if m.Training, err = train.New(n.Graph(), s, c); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(m.Close)

@@ -8,7 +8,7 @@
 //	n, err := nn.New(arch.Config{Architecture: "mobilenet_v2_cifar", Width: 0.5, Outputs: 10, Size: 28, Channels: 1})
 //	s := n.NewState()
 //	n.Init(s, seed)
-//	t, err := n.NewTraining(s, train.Config{Batch: 16, Outputs: []graph.Output{graph.Logits}, Loss: criterion,
+//	t, err := train.New(n.Graph(), s, train.Config{Batch: 16, Outputs: []graph.Output{graph.Logits}, Loss: criterion,
 //		Gradients: gradients, Statistics: statistics, OnGradient: reduce})
 //	err = t.Run(images)                          // gradients and batch statistics of one batch
 //	n.UpdateRunning(s.Buffers, statistics)

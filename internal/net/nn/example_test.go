@@ -21,7 +21,7 @@ func Example() {
 	const batch = 4
 	var losses []float64
 	gradients, statistics := make([]float32, len(s.Params)), make([]float32, len(s.Buffers))
-	training, err := n.NewTraining(s, train.Config{
+	training, err := train.New(n.Graph(), s, train.Config{
 		Batch: batch, Outputs: []graph.Output{graph.Logits}, Gradients: gradients, Statistics: statistics,
 		Loss: func(features, gradients [][]float32) (float64, error) {
 			loss, logits, gradient := 0.0, features[0], gradients[0]

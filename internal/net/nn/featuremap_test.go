@@ -71,7 +71,7 @@ func TestFeatureMap(t *testing.T) {
 func TestFeatureMapIsForInference(t *testing.T) {
 	n := mustNew(t, tiny)
 	s := n.NewState()
-	_, err := n.NewTraining(s, train.Config{
+	_, err := train.New(n.Graph(), s, train.Config{
 		Batch: 2, Outputs: []graph.Output{graph.FeatureMap}, Loss: meanSquare,
 		Gradients: make([]float32, len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
 	})

@@ -9,6 +9,7 @@ import (
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
+	"pupil/internal/net/train"
 )
 
 // gridded is a small network whose last map has an eighth of the images' side.
@@ -39,7 +40,7 @@ func TestProjectedMapHasTheProjectionAsItsMean(t *testing.T) {
 				t.Errorf("size %d: the cells of feature %d have the mean %v, want %v", size, i, mean, want)
 			}
 		}
-		if want, err := n.TrainingBytes(2, []graph.Output{graph.ProjectedMap}); err != nil || want != cells.training.Bytes() {
+		if want, err := train.Bytes(n.Graph(), train.Config{Batch: 2, Outputs: []graph.Output{graph.ProjectedMap}}); err != nil || want != cells.training.Bytes() {
 			t.Errorf("size %d: %d bytes are planned (%v), and %d taken", size, want, err, cells.training.Bytes())
 		}
 	}
@@ -81,10 +82,10 @@ func TestGradientOfTheProjectedMap(t *testing.T) {
 
 func TestProjectedMapIsRefused(t *testing.T) {
 	n, _ := gridded(t, 32)
-	if _, err := n.TrainingBytes(2, []graph.Output{graph.ProjectedMap, graph.Projection}); err == nil || !strings.Contains(err.Error(), "only one") {
+	if _, err := train.Bytes(n.Graph(), train.Config{Batch: 2, Outputs: []graph.Output{graph.ProjectedMap, graph.Projection}}); err == nil || !strings.Contains(err.Error(), "only one") {
 		t.Errorf("beside the projection: %v", err)
 	}
-	if _, err := mustNew(t, tiny).TrainingBytes(2, []graph.Output{graph.ProjectedMap}); err == nil || !strings.Contains(err.Error(), "no projection") {
+	if _, err := train.Bytes(mustNew(t, tiny).Graph(), train.Config{Batch: 2, Outputs: []graph.Output{graph.ProjectedMap}}); err == nil || !strings.Contains(err.Error(), "no projection") {
 		t.Errorf("without a projection: %v", err)
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/onnxgraph"
-	"pupil/internal/net/train"
 )
 
 // Network is the description of a network: its layers and where each parameter lives. It is immutable and safe for concurrent use.
@@ -88,8 +87,8 @@ func (n *Network) FeatureMap() (height, width, channels int) {
 	return s.H, s.W, s.C
 }
 
-// Grid is the height and width of the ProjectedMap: that of the last feature map, 4 at most.
-func (n *Network) Grid() int { return train.Grid(n.graph) }
+// Grid is the height and width of the ProjectedMap.
+func (n *Network) Grid() int { return n.graph.Grid() }
 
 // Epsilon is that of the batch norms; 0: they differ, or there are none.
 func (n *Network) Epsilon() float32 { return n.graph.Epsilon() }

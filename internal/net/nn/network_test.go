@@ -243,11 +243,11 @@ func TestTrainingConfigErrors(t *testing.T) {
 	} {
 		c := good
 		change(&c)
-		if _, err := n.NewTraining(s, c); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := train.New(n.Graph(), s, c); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v", want, err)
 		}
 	}
-	if _, err := n.NewTraining(&graph.State{}, good); err == nil {
+	if _, err := train.New(n.Graph(), &graph.State{}, good); err == nil {
 		t.Error("an empty state is accepted")
 	}
 	if _, err := n.NewInference(&graph.State{}, 1); err == nil {

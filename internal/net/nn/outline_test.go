@@ -8,6 +8,7 @@ import (
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
+	"pupil/internal/net/train"
 )
 
 // Parameters and multiply-adds (in thousands of millions) of torchvision's networks at 224 x 224, as torchvision's page
@@ -92,7 +93,7 @@ func TestPlannedBytes(t *testing.T) {
 		n := mustNew(t, arch.Config{Architecture: name, Width: 0.125, Outputs: 3, Size: 33, Channels: 3, Projection: 5})
 		s := n.NewState()
 		for _, outputs := range selections {
-			want, err := n.TrainingBytes(3, outputs)
+			want, err := train.Bytes(n.Graph(), train.Config{Batch: 3, Outputs: outputs})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -114,7 +115,7 @@ func TestPlannedBytes(t *testing.T) {
 		inference.Close()
 	}
 	n := mustNew(t, arch.Config{Architecture: "resnet10", Width: 0.125, Size: 16, Channels: 1})
-	if _, err := n.TrainingBytes(2, []graph.Output{graph.Logits}); err == nil {
+	if _, err := train.Bytes(n.Graph(), train.Config{Batch: 2, Outputs: []graph.Output{graph.Logits}}); err == nil {
 		t.Error("logits are planned for a network without a classifier")
 	}
 	if _, err := n.InferenceBytes(0); err == nil {
@@ -134,7 +135,7 @@ func TestMemoryOfKnownNetworks(t *testing.T) {
 		{arch.Config{Architecture: "mobilenet_v2_cifar", Width: 0.5, Outputs: 10, Size: 32, Channels: 3}, 64, 251.1, 17.4},
 	} {
 		n := mustNew(t, test.config)
-		training, err := n.TrainingBytes(test.batch, []graph.Output{graph.Logits})
+		training, err := train.Bytes(n.Graph(), train.Config{Batch: test.batch, Outputs: []graph.Output{graph.Logits}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -49,7 +49,7 @@ func TestAnnouncedGradientsOfHeadsAreFinal(t *testing.T) {
 		}
 		announced := make([][]float32, len(params))
 		var first []float32 // statistics
-		training, err := n.NewTraining(s, train.Config{
+		training, err := train.New(n.Graph(), s, train.Config{
 			Batch: 3, Outputs: outputs, Loss: meanSquare, Gradients: gradients, Statistics: statistics,
 			OnGradient: func(i int) {
 				if first == nil {

@@ -264,7 +264,7 @@ func newSteps(t testing.TB, n *nn.Network, s *graph.State, batch int, outputs []
 		x.gradients[i] = float32(math.NaN())
 	}
 	var err error
-	x.training, err = n.NewTraining(s, train.Config{
+	x.training, err = train.New(n.Graph(), s, train.Config{
 		Batch: batch, Outputs: outputs,
 		Loss: func(features, gradients [][]float32) (float64, error) {
 			x.features = x.features[:0]

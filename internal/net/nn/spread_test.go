@@ -49,7 +49,7 @@ func TestPlaces(t *testing.T) {
 func trainOnce(t *testing.T, n *nn.Network, s *graph.State, batch int, images []float32, places chan struct{}) [2][]float32 {
 	t.Helper()
 	gradients, statistics := make([]float32, len(s.Params)), make([]float32, len(s.Buffers))
-	training, err := n.NewTraining(s, train.Config{
+	training, err := train.New(n.Graph(), s, train.Config{
 		Batch: batch, Outputs: []graph.Output{graph.Logits}, Loss: meanSquare, Gradients: gradients, Statistics: statistics, Places: places,
 	})
 	if err != nil {

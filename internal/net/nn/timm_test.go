@@ -66,7 +66,7 @@ func TestNetworksAreTimms(t *testing.T) {
 		}
 		images := channelsLast(formula(batch*3*size*size, 1000), batch, 3, size*size)
 		gradients := n.NewState()
-		training, err := n.NewTraining(s, train.Config{
+		training, err := train.New(n.Graph(), s, train.Config{
 			Batch: batch, Outputs: []graph.Output{graph.Logits}, Gradients: gradients.Params, Statistics: gradients.Buffers,
 			Loss: func(y, dy [][]float32) (float64, error) {
 				r.check(t, name+"/trained", y[0])

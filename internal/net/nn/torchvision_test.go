@@ -7,6 +7,7 @@ import (
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
 	"pupil/internal/net/nn"
+	"pupil/internal/net/train"
 )
 
 // Every network takes the sizes that a job may have, with one channel and with three.
@@ -15,7 +16,7 @@ func TestInputSizes(t *testing.T) {
 		for _, size := range []int{28, 29, 64, 97, 224, 511, 512} {
 			for _, channels := range []int{1, 3} {
 				n := mustNew(t, arch.Config{Architecture: architecture, Width: 0.25, Outputs: 4, Size: size, Channels: channels})
-				if _, err := n.TrainingBytes(2, []graph.Output{graph.Logits}); err != nil {
+				if _, err := train.Bytes(n.Graph(), train.Config{Batch: 2, Outputs: []graph.Output{graph.Logits}}); err != nil {
 					t.Errorf("%s of %d x %d x %d: %v", architecture, size, size, channels, err)
 				}
 				if h, w, c := n.FeatureMap(); h < 1 || h != w || c != n.Features() {

@@ -31,7 +31,7 @@ func TestFrozenStages(t *testing.T) {
 				Loss:       func(_, gradients [][]float32) (float64, error) { return float64(copy(gradients[0], noise(12))), nil },
 				OnGradient: func(int) { told++ },
 			}
-			training, err := n.NewTraining(s, c)
+			training, err := train.New(n.Graph(), s, c)
 			if err == nil {
 				defer training.Close()
 				err = training.Run(noise(4 * 48 * 48 * 3))
@@ -63,7 +63,7 @@ func TestDroppedGraphsAreCollected(t *testing.T) {
 	n.Init(s, 1)
 	build := func(times int) uint64 {
 		for range times {
-			training, err := n.NewTraining(s, train.Config{
+			training, err := train.New(n.Graph(), s, train.Config{
 				Batch: 16, Outputs: []graph.Output{graph.Logits}, Loss: meanSquare,
 				Gradients: make([]float32, len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
 			})

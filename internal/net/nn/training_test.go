@@ -134,7 +134,7 @@ func TestAllocationsOfARun(t *testing.T) {
 	} {
 		s := test.network.NewState()
 		test.network.Init(s, 1)
-		training, err := test.network.NewTraining(s, train.Config{
+		training, err := train.New(test.network.Graph(), s, train.Config{
 			Batch: 2, Outputs: []graph.Output{graph.Logits}, Loss: meanSquare,
 			Gradients: make([]float32, len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
 		})
@@ -205,7 +205,7 @@ func TestFrozenNorms(t *testing.T) {
 			},
 		}
 		run := func() {
-			training, err := n.NewTraining(s, c)
+			training, err := train.New(n.Graph(), s, c)
 			if err == nil {
 				defer training.Close()
 				err = training.Run(images)
@@ -260,7 +260,7 @@ func TestFrozenStagesAndNorms(t *testing.T) {
 				Gradients: make([]float32, len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
 				Loss: func(features, gradients [][]float32) (float64, error) { copy(gradients[0], features[0]); return 0, nil },
 			}
-			training, err := n.NewTraining(s, c)
+			training, err := train.New(n.Graph(), s, c)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -304,7 +304,7 @@ func TestBeginAndContinue(t *testing.T) {
 		Gradients: make([]float32, len(s.Params)), Statistics: make([]float32, len(s.Buffers)),
 		Loss: func(features, gradients [][]float32) (float64, error) { copy(gradients[0], features[0]); return 0, nil },
 	}
-	training, err := n.NewTraining(s, c)
+	training, err := train.New(n.Graph(), s, c)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,17 +7,11 @@ import (
 	"pupil/internal/net/graph"
 )
 
-// maxGrid bounds the side of a grid, and with it what a loss on it costs.
-const maxGrid = 4
-
-// Grid is the height and width of the ProjectedMap: that of the last feature map, 4 at most.
-func Grid(n *graph.Graph) int { return min(n.Shape(graph.FeatureMap).H, maxGrid) }
-
 // Side is the height and width of an output that a criterion sees.
 func Side(n *graph.Graph, o graph.Output) int {
 	switch o {
 	case graph.ProjectedMap:
-		return Grid(n)
+		return n.Grid()
 	case graph.ProjectedCells:
 		return n.Shape(graph.FeatureMap).H
 	}

@@ -40,7 +40,7 @@ func TestUnfold(t *testing.T) {
 			values = slices.Clone(outputs[0])
 			return 0, nil
 		}
-		step, err := n.NewTraining(s, c)
+		step, err := train.New(n.Graph(), s, c)
 		must(err)
 		must(step.Run(images))
 		return values

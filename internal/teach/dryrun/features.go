@@ -8,12 +8,13 @@ import (
 	"pupil/internal/base/system"
 	"pupil/internal/data/appearance"
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 )
 
 // Observer opens a convolutional network to analyse small views with. It returns nil for a network that has no features of a whole image.
 func Observer(ctx context.Context, network string) (_ *appearance.Network, release func(), err error) {
 	const side = 128
-	m, err := model.Open(ctx, network)
+	m, err := inference.Open(ctx, network)
 	if err != nil || m.Config.Decoder > 0 {
 		return nil, func() {}, err
 	}

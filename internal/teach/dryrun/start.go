@@ -8,6 +8,7 @@ import (
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/images"
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/task"
 )
 
@@ -20,7 +21,7 @@ func ScoreDetector(ctx context.Context, address string, d *dataset.Dataset) (sco
 		return score, err
 	}
 	p, threads := &model.Predictor{}, system.Threads()
-	if p.Model, err = model.Open(ctx, address); err != nil {
+	if p.Model, err = inference.Open(ctx, address); err != nil {
 		return score, err
 	}
 	if p.Classifier, _, err = p.Model.Describe(ctx, model.Words{Classes: d.Manifest().Classes, Threads: threads}); err != nil {

@@ -9,7 +9,7 @@ import (
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/target"
 	"pupil/internal/kernel/vector"
-	"pupil/internal/model"
+	"pupil/internal/model/inference"
 )
 
 // Topless reports whether a dataset's images might as well be upside down, as those of a microscope or a drone might. It compares how far a pretrained
@@ -22,7 +22,7 @@ func Topless(ctx context.Context, network string, d *dataset.Dataset) (bool, err
 	if d.Manifest().Task == target.Boxes {
 		telling = 2.2
 	}
-	m, err := model.Open(ctx, network)
+	m, err := inference.Open(ctx, network)
 	if err != nil || m.Config.Decoder > 0 {
 		return false, err
 	}

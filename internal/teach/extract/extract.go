@@ -20,6 +20,7 @@ import (
 	"pupil/internal/learn/feature"
 	"pupil/internal/learn/featurecache"
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/net/graph"
 	"pupil/internal/zoo/weights"
 )
@@ -42,7 +43,7 @@ type Extractor struct {
 
 // Open loads the model of a spec.
 func Open(ctx context.Context, s feature.Spec) (*Extractor, error) {
-	m, err := model.Open(ctx, s.Address)
+	m, err := inference.Open(ctx, s.Address)
 	if errors.Is(err, model.ErrModel) {
 		return nil, usage.Mark(err)
 	} else if err != nil {

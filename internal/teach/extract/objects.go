@@ -12,6 +12,7 @@ import (
 	"pupil/internal/kernel/transformer"
 	"pupil/internal/learn/feature"
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/task"
 	"pupil/internal/task/detector"
 	"pupil/internal/task/overlay"
@@ -61,7 +62,7 @@ func (l *Result) describeObjects(ctx context.Context, d *dataset.Dataset, a *tea
 
 // Predict returns a student's predictions for n images, and nil for those that cannot be decoded. It calls read from several goroutines.
 func Predict(ctx context.Context, address string, threads, n int, read func(i int) ([]byte, error)) (all []task.Prediction, err error) {
-	m, err := model.Open(ctx, address)
+	m, err := inference.Open(ctx, address)
 	if err != nil {
 		return nil, err
 	}

@@ -68,7 +68,7 @@ func (c *foldedContest) measure(ctx context.Context, p *process, name string) er
 		return err
 	}
 	gradients := make([]float32, len(m.State.Params))
-	lane, err := m.Network.NewTraining(m.State, train.Config{
+	lane, err := train.New(m.Network.Graph(), m.State, train.Config{
 		Batch: c.batch, Outputs: []graph.Output{graph.Pooled}, Gradients: gradients,
 		Loss: func(_, gradients [][]float32) (float64, error) {
 			for i := range gradients[0] {

@@ -13,6 +13,7 @@ import (
 	"pupil/internal/cli/config"
 	"pupil/internal/data/target"
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/infer"
 	"pupil/internal/net/nn"
@@ -40,7 +41,7 @@ func teacherCommand() *cobra.Command {
 			return config.Usagef("--batch and --threads must be at least 1")
 		}
 		return eachCase(c.only, addresses, func(address string) error {
-			m, err := model.Open(ctx, address)
+			m, err := inference.Open(ctx, address)
 			if err == nil && pixels > 0 {
 				err = m.Resize(pixels)
 			}

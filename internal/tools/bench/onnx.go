@@ -10,6 +10,7 @@ import (
 
 	"pupil/internal/cli/config"
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/net/infer"
 )
 
@@ -46,7 +47,7 @@ func (c *contest) imported(ctx context.Context, p *process, name string, size in
 			return err
 		}
 	}
-	m, err := model.Open(ctx, folder)
+	m, err := inference.Open(ctx, folder)
 	if err != nil {
 		return err
 	}

@@ -80,7 +80,7 @@ func (m *models) calibrate() error {
 	images := min(4, m.pair.batch)
 	for _, name := range []string{"teacher", "student"} {
 		n, s, input := m.network(name)
-		t, err := n.NewTraining(s, train.Config{
+		t, err := train.New(n.Graph(), s, train.Config{
 			Batch: images, Outputs: []graph.Output{graph.Logits},
 			Loss:      func(_, gradients [][]float32) (float64, error) { clear(gradients[0]); return 0, nil },
 			Gradients: make([]float32, len(s.Params)), Statistics: s.Buffers,

@@ -12,6 +12,7 @@ import (
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/source"
 	"pupil/internal/data/splitname"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 )
 
@@ -82,7 +83,7 @@ func pack(ctx context.Context, s *dataset.Source, perClass int, folder string) e
 	if err != nil {
 		return err
 	}
-	bucket, err := location.Open(ctx, url)
+	bucket, err := buckets.Open(ctx, url)
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"pupil/internal/data/dataset"
 	"pupil/internal/zoo/trained"
 	"pupil/internal/zoo/weights"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 )
 
@@ -47,7 +48,7 @@ func (t *task) readInputs(ctx context.Context) error {
 }
 
 func openDataset(ctx context.Context, place string) (*dataset.Dataset, error) {
-	bucket, err := location.Open(ctx, place)
+	bucket, err := buckets.Open(ctx, place)
 	if err != nil {
 		return nil, err
 	}

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"pupil/internal/zoo/hubref"
-	"pupil/internal/zoo/weights"
+	"pupil/internal/zoo/lookup"
 )
 
 // Options are the flags of `bench sweep`, which describes them.
@@ -67,7 +67,7 @@ func (o Options) tasks(ctx context.Context, s *sweep) ([]task, error) {
 		sets = []string{"dataset.train=" + filepath.Join(folder, "train"), "dataset.test=" + filepath.Join(folder, "test")}
 	}
 	if o.Teacher != "" {
-		if !weights.Name(o.Teacher) && !hubref.Explicit(o.Teacher) && !strings.Contains(o.Teacher, "://") { // the job would look for it in its own folder
+		if !lookup.Name(o.Teacher) && !hubref.Explicit(o.Teacher) && !strings.Contains(o.Teacher, "://") { // the job would look for it in its own folder
 			if o.Teacher, err = filepath.Abs(o.Teacher); err != nil {
 				return nil, err
 			}

@@ -6,14 +6,14 @@ import (
 	"testing"
 
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/dir"
-	"pupil/storage/location"
 )
 
 // Open opens the bucket at a URL.
 func Open(t testing.TB, url string) storage.Bucket {
 	t.Helper()
-	b, err := location.Open(context.Background(), url)
+	b, err := buckets.Open(context.Background(), url)
 	if err != nil {
 		t.Fatal(err)
 	}

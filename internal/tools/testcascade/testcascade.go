@@ -10,6 +10,7 @@ import (
 	"pupil/internal/base/system"
 	"pupil/internal/learn/cascade"
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/net/nn"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
@@ -30,7 +31,7 @@ func Write(t testing.TB, studentFolder string, threshold float64) string {
 	ctx, folder := t.Context(), testfile.Copy(t, t.TempDir(), studentFolder)
 	to := testbucket.Open(t, system.FileURL(folder))
 	own, err := model.Load(ctx, to)
-	large, errLarge := model.Open(ctx, testmodel.Folder(t, "dinov2"))
+	large, errLarge := inference.Open(ctx, testmodel.Folder(t, "dinov2"))
 	must(errors.Join(err, errLarge))
 	behind := storage.Prefix(to, cascade.TeacherFolder)
 	must(nn.SaveFolder(ctx, behind, large.Network, large.State, large.Config, nil))

@@ -16,7 +16,7 @@ import (
 	"testing"
 
 	"pupil/internal/base/random"
-	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 )
@@ -75,7 +75,7 @@ func TestStudentInBrowser(t *testing.T) {
 			}
 		}
 		if i%2 == 0 {
-			m, err := model.Open(t.Context(), trained)
+			m, err := inference.Open(t.Context(), trained)
 			if err != nil {
 				t.Fatal(err)
 			}

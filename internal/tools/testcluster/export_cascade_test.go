@@ -12,6 +12,7 @@ import (
 
 	"pupil/internal/learn/cascade"
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/task/classes"
 	"pupil/internal/tools/testcascade"
 	"pupil/internal/tools/testcluster"
@@ -50,7 +51,7 @@ print(json.dumps({
 func TestCascadeInONNXRuntime(t *testing.T) {
 	t.Parallel()
 	best := testcascade.Write(t, filepath.Join(testcluster.Root(), "deploy", "examples", "fashion-teacher"), 3)
-	m, err := model.Open(t.Context(), best)
+	m, err := inference.Open(t.Context(), best)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,6 +19,7 @@ import (
 	"pupil/internal/base/random"
 	"pupil/internal/data/dataset"
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/nn"
 	"pupil/internal/net/novelty"
@@ -235,7 +236,7 @@ func untrained(t *testing.T, architecture string, size int) (string, *model.Mode
 	if err := nn.SaveFolder(t.Context(), b, n, s, c, nil); err != nil {
 		t.Fatal(err)
 	}
-	m, err := model.Open(t.Context(), folder)
+	m, err := inference.Open(t.Context(), folder)
 	if err != nil {
 		t.Fatal(err)
 	}

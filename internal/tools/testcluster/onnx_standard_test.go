@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"pupil/internal/data/target"
-	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/tools/testcascade"
 	"pupil/internal/tools/testmaps"
 	"pupil/internal/tools/testmodel"
@@ -61,7 +61,7 @@ func TestONNXFilesFollowTheStandard(t *testing.T) {
 		export(architecture, folder, "", opencv, int8)
 	}
 	folder, _ := untrained(t, "plain8", 32)
-	m, err := model.Open(t.Context(), folder)
+	m, err := inference.Open(t.Context(), folder)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"pupil/internal/learn/face"
+	"pupil/internal/learn/face/yunet"
 	"pupil/internal/tools/testface"
 	"pupil/internal/tools/testfile"
 )
@@ -38,7 +39,7 @@ func TestFacesInOpenCV(t *testing.T) {
 	ask := map[string]any{"image": file, "finder": network, "model": filepath.Join(testface.Model(t, true), "model.onnx"), "points": tilted.Points}
 	inSamples(t, facesInOpenCV, ask, &want)
 
-	finder, err := face.OpenFinder(t.Context(), network, nil)
+	finder, err := yunet.Open(t.Context(), network, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

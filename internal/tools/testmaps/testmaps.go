@@ -20,6 +20,7 @@ import (
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testonnx"
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/trained"
 	"pupil/internal/zoo/weights"
 )
@@ -96,7 +97,7 @@ func mapOf(c nn.ModelConfig, logits []float32) *task.Map {
 // Calibrate stores thresholds with a student for boxes, and returns them.
 func (s Student) Calibrate(t testing.TB, thresholds ...float64) task.Calibration {
 	t.Helper()
-	m, err := weights.Open(t.Context(), s.Folder, weights.Options{})
+	m, err := lookup.Open(t.Context(), s.Folder, weights.Options{})
 	must(t, err)
 	testfile.Write(t, filepath.Join(s.Folder, "calibration.json"), testfile.Marshal(t, map[string]any{"version": 1, "student": m.Digest, "values": thresholds}))
 	return thresholds
@@ -124,7 +125,7 @@ func (s *Student) draw(t testing.TB) {
 // fitNorms gives the norms an image's statistics, so that its values do not fade. Added variance keeps them from amplifying rounding errors.
 func fitNorms(t testing.TB, n *nn.Network, s *graph.State, image []float32) {
 	statistics := make([]float32, len(s.Buffers))
-	training, err := n.NewTraining(s, train.Config{
+	training, err := train.New(n.Graph(), s, train.Config{
 		Batch: 1, Outputs: []graph.Output{graph.Logits}, Gradients: make([]float32, len(s.Params)), Statistics: statistics,
 		Loss: func(_, _ [][]float32) (float64, error) { return 0, nil },
 	})

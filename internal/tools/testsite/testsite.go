@@ -8,13 +8,14 @@ import (
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/drift"
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/storage/safetensors"
 )
 
 // Settle makes the images of a folder or an archive the home of the model in a folder.
 func Settle(t testing.TB, modelFolder, home string) {
 	t.Helper()
-	m, err := model.Open(t.Context(), modelFolder)
+	m, err := inference.Open(t.Context(), modelFolder)
 	if err != nil {
 		t.Fatal(err)
 	}

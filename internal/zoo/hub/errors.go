@@ -23,7 +23,6 @@ var (
 	ErrWithheld    = errors.New("model withheld")
 	ErrToken       = errors.New("token refused")
 	ErrRateLimited = errors.New("rate limited")
-	ErrOffline     = errors.New("offline")
 	ErrUnreachable = errors.New("hub unreachable")
 	ErrDamaged     = errors.New("wrong hash")
 	ErrUnwritable  = errors.New("cache not writable")
@@ -36,7 +35,9 @@ func Unknown(err error) bool {
 }
 
 // Absent reports whether an error means that the hub could not be asked.
-func Absent(err error) bool { return errors.Is(err, ErrOffline) || errors.Is(err, ErrUnreachable) }
+func Absent(err error) bool {
+	return errors.Is(err, hubref.ErrOffline) || errors.Is(err, ErrUnreachable)
+}
 
 // Failed reports whether an error is that of a download, and not of a file that the model lacks.
 func Failed(err error) bool {
@@ -135,7 +136,7 @@ func (c *Client) rateLimited(h http.Header) error {
 }
 
 func offline() error {
-	return failure(ErrOffline, "it is not in the cache, and HF_HUB_OFFLINE forbids a download; unset that, or copy the cache of a machine that has it")
+	return failure(hubref.ErrOffline, "it is not in the cache, and HF_HUB_OFFLINE forbids a download; unset that, or copy the cache of a machine that has it")
 }
 
 // unwritable explains why the cache takes no file. Its advice names the variable that is in force.

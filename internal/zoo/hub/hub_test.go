@@ -253,7 +253,7 @@ func TestHubHangs(t *testing.T) {
 func TestOffline(t *testing.T) {
 	w := newWorld(t)
 	w.client.Offline = true
-	want(t, w.fetch(repo), hub.ErrOffline, "hf://acme/net", "HF_HUB_OFFLINE")
+	want(t, w.fetch(repo), hubref.ErrOffline, "hf://acme/net", "HF_HUB_OFFLINE")
 
 	w.asPython(files[big])
 	testfile.Write(t, w.path("snapshots", w.commit, "README.md"), []byte("---\r\ntags:\r\n- a\r\nlicense: other\r\nlicense_name: 'own'\r\n---\r\nlicense: no"))
@@ -268,7 +268,7 @@ func TestOffline(t *testing.T) {
 	w.mustFetch()
 	w.client.Offline = true // now it is known that the file exists, and to go without it would be a mistake
 	_, err := w.open(repo).Get(t.Context(), small, 0, -1)
-	if want(t, err, hub.ErrOffline, small); errors.Is(err, storage.ErrNotFound) || len(w.downloads()) > 0 {
+	if want(t, err, hubref.ErrOffline, small); errors.Is(err, storage.ErrNotFound) || len(w.downloads()) > 0 {
 		t.Errorf("got %v, or Python's file was downloaded again", err)
 	}
 }

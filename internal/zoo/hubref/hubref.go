@@ -21,6 +21,9 @@ import (
 	"unicode"
 )
 
+// ErrOffline says that a model or one of its files is not in the cache, and that downloads are forbidden.
+var ErrOffline = errors.New("offline")
+
 // Scheme begins the canonical form of a name.
 const Scheme = "hf://"
 

@@ -10,6 +10,7 @@ import (
 
 	"pupil/internal/zoo/hub"
 	"pupil/internal/zoo/hubref"
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
 )
@@ -66,7 +67,7 @@ func (m Model) Memory() int64 {
 	return program + 1e6*int64(m.Megabytes)
 }
 
-// Address is the model's name as weights.Open takes it.
+// Address is the model's name as lookup.Open takes it.
 func (m Model) Address() string { return "hf://" + m.Name }
 
 // Is reports whether a pinned address is one of the model.
@@ -102,17 +103,17 @@ func Open(ctx context.Context, named string, usual Model, progress func(done, to
 		}
 		named = usual.Address()
 	}
-	return weights.Open(ctx, named, weights.Options{Progress: progress})
+	return lookup.Open(ctx, named, weights.Options{Progress: progress})
 }
 
 // Check returns an error if a model certainly does not exist. It downloads nothing, and a slow hub is not an error.
 func Check(ctx context.Context, named string) error {
-	if weights.Name(strings.TrimPrefix(named, weights.Scheme)) { // Locate would download it
+	if lookup.Name(strings.TrimPrefix(named, lookup.Scheme)) { // Locate would download it
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, 8*time.Second)
 	defer cancel()
-	_, err := weights.Locate(ctx, named, weights.Options{})
+	_, err := lookup.Locate(ctx, named, weights.Options{})
 	if !errors.Is(err, storage.ErrNotFound) && (ctx.Err() != nil || hub.Absent(err)) {
 		return nil
 	}

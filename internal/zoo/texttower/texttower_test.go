@@ -7,13 +7,14 @@ import (
 
 	"pupil/internal/model"
 	"pupil/internal/tools/testmodel"
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/texttower"
 	"pupil/internal/zoo/weights"
 )
 
 func encoder(t *testing.T, name string, longest int) *texttower.Encoder {
 	t.Helper()
-	m, err := weights.Open(t.Context(), testmodel.Folder(t, name), weights.Options{})
+	m, err := lookup.Open(t.Context(), testmodel.Folder(t, name), weights.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"testing"
 
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/tokenizer"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
@@ -15,7 +16,7 @@ import (
 // TestHubIds holds the tokenizers of real models to transformers' ids. It downloads no weights.
 func TestHubIds(t *testing.T) {
 	compare(t, "testdata/hub.json", func(model string) *tokenizer.Tokenizer {
-		m, err := weights.Locate(t.Context(), "hf://"+model, weights.Options{})
+		m, err := lookup.Locate(t.Context(), "hf://"+model, weights.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

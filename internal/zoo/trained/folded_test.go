@@ -139,7 +139,7 @@ func newLane(t *testing.T, m *trained.Model, threads, freeze int) *lane {
 		return l.loss, nil
 	}
 	var err error
-	l.Training, err = m.Network.NewTraining(m.State, c)
+	l.Training, err = train.New(m.Network.Graph(), m.State, c)
 	check(t, err)
 	check(t, l.Run(l.images))
 	return l

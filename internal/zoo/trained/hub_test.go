@@ -12,11 +12,13 @@ import (
 	"testing"
 
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/net/infer"
 	"pupil/internal/net/nn"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/trained"
 	"pupil/internal/zoo/weights"
 	"pupil/storage/safetensors"
@@ -62,7 +64,7 @@ func TestHubFeatures(t *testing.T) {
 func TestHubWords(t *testing.T) {
 	var want map[string][]float64
 	testfile.JSON(t, testfile.Read(t, "testdata/words.json"), &want)
-	m, err := model.Open(t.Context(), "hf://google/siglip-base-patch16-224")
+	m, err := inference.Open(t.Context(), "hf://google/siglip-base-patch16-224")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,7 +91,7 @@ func TestHubWords(t *testing.T) {
 
 // TestImageTower: SigLIP without its text tower is less than half as large, and the same model to a job.
 func TestImageTower(t *testing.T) {
-	whole, err := weights.Open(t.Context(), "hf://google/siglip-base-patch16-224", weights.Options{})
+	whole, err := lookup.Open(t.Context(), "hf://google/siglip-base-patch16-224", weights.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -98,7 +100,7 @@ func TestImageTower(t *testing.T) {
 	if o.SHA256, err = whole.SHA256(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := weights.CopyImageTower(t.Context(), whole.Pinned(), o); err != nil {
+	if _, err := lookup.CopyImageTower(t.Context(), whole.Pinned(), o); err != nil {
 		t.Fatal(err)
 	}
 	if file, err := os.Stat(filepath.Join(folder, whole.File)); err != nil || file.Size() > 380e6 {
@@ -106,7 +108,7 @@ func TestImageTower(t *testing.T) {
 	}
 	t.Setenv("HF_HUB_OFFLINE", "1")
 	t.Setenv("HF_HUB_CACHE", t.TempDir())
-	tower, err := weights.Open(t.Context(), whole.Pinned(), o)
+	tower, err := lookup.Open(t.Context(), whole.Pinned(), o)
 	if err != nil {
 		t.Fatal(err)
 	}

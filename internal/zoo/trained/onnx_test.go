@@ -15,6 +15,7 @@ import (
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
 	"pupil/internal/tools/testonnx"
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/trained"
 	"pupil/internal/zoo/weights"
 	"pupil/storage/dir"
@@ -195,7 +196,7 @@ func TestONNXOnTheHub(t *testing.T) {
 	hub := testhub.Use(t)
 	address := "hf://acme/face@" + hub.Publish("acme/face", testhub.Model{Files: files})
 	m, o := mustOpen(t, "hf://acme/face", weights.Options{}), weights.Options{Copy: mem.New()}
-	if err := weights.Copy(t.Context(), address, o); err != nil {
+	if err := lookup.Copy(t.Context(), address, o); err != nil {
 		t.Fatal(err)
 	}
 	if copied := mustOpen(t, address, o); copied.Digest != m.Digest || copied.Folder != o.Copy || m.Network.Features() != 16 {

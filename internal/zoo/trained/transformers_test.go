@@ -14,8 +14,10 @@ import (
 	"pupil/internal/net/nn"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/trained"
 	"pupil/internal/zoo/weights"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 	"pupil/storage/safetensors"
 )
@@ -131,7 +133,7 @@ func TestTransformerForms(t *testing.T) {
 		},
 		"saved by Pupil": func(folder string) {
 			url, _ := location.FromPath(folder)
-			b, err := location.Open(t.Context(), url)
+			b, err := buckets.Open(t.Context(), url)
 			if err == nil {
 				err = nn.SaveFolder(t.Context(), b, plain.Network, plain.State, plain.Config, nil)
 			}
@@ -248,7 +250,7 @@ func TestTransformersNowAndEarlier(t *testing.T) {
 		files.Files[c.file] = c.content
 		folder := files.Write(t)
 		for i, want := range []string{c.now, c.earlier} {
-			m, err := weights.Open(t.Context(), folder, weights.Options{Earlier: i == 1})
+			m, err := lookup.Open(t.Context(), folder, weights.Options{Earlier: i == 1})
 			if err != nil {
 				t.Fatalf("%s: %v", name, err)
 			}

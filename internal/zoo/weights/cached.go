@@ -43,7 +43,7 @@ func (m *Model) throughCache(ctx context.Context, cache *diskcache.Cache, sums m
 
 // Get implements storage.Bucket.
 func (c *cached) Get(ctx context.Context, key string, offset, length int64) (io.ReadCloser, error) {
-	if !isFile(key) || length >= 0 {
+	if !IsFile(key) || length >= 0 {
 		return c.Bucket.Get(ctx, key, offset, length)
 	}
 	path, _, err := c.LocalFile(ctx, key)

@@ -13,7 +13,6 @@ import (
 
 	"pupil/internal/base/disk"
 	"pupil/internal/base/system"
-	"pupil/internal/zoo/hub"
 	"pupil/internal/zoo/hubref"
 	"pupil/storage"
 	"pupil/storage/checksum"
@@ -50,7 +49,7 @@ func (m *Model) SHA256(ctx context.Context) (string, error) {
 }
 
 func (m *Model) sum(ctx context.Context, key string) (string, error) {
-	if local, ok := m.Folder.(localFiles); ok && isFile(key) {
+	if local, ok := m.Folder.(localFiles); ok && IsFile(key) {
 		if _, sum, err := local.LocalFile(ctx, key); sum != "" || err != nil && !errors.Is(err, diskcache.ErrNoRoom) {
 			return sum, err
 		}
@@ -60,7 +59,7 @@ func (m *Model) sum(ctx context.Context, key string) (string, error) {
 			return sum, err
 		}
 	}
-	if isFile(key) && filepath.IsLocal(key) {
+	if IsFile(key) && filepath.IsLocal(key) {
 		if f := openRegular(m.localPath(key), math.MaxInt64); f != nil {
 			defer f.Close()
 			return hashed.sum(ctx, f)
@@ -111,8 +110,8 @@ func readSource(ctx context.Context, folder storage.Bucket, address string) (*so
 	return &s, nil
 }
 
-// locateCopy finds and checks the copy of a model of the hub in o.Copy; nil: there is none.
-func locateCopy(ctx context.Context, address string, o Options) (*Model, error) {
+// InCopy finds and checks the copy of a model of the hub in o.Copy; nil: there is none.
+func InCopy(ctx context.Context, address string, o Options) (*Model, error) {
 	ref, err := hubref.Parse(address)
 	if err != nil || o.Copy == nil {
 		return nil, err
@@ -121,7 +120,7 @@ func locateCopy(ctx context.Context, address string, o Options) (*Model, error) 
 	if s == nil {
 		return nil, err
 	}
-	m := &Model{Folder: o.Copy, File: s.File, Licence: s.Licence, folder: !isFile(ref.Path), pinned: s.Model, whole: s.Whole}
+	m := &Model{Folder: o.Copy, File: s.File, Licence: s.Licence, folder: !IsFile(ref.Path), pinned: s.Model, whole: s.Whole}
 	if o.Cache != nil && !location.Local(o.Copy.URL()) {
 		if err := m.throughCache(ctx, o.Cache, maps.Clone(s.SHA256)); err != nil {
 			return nil, err
@@ -143,22 +142,22 @@ func locateCopy(ctx context.Context, address string, o Options) (*Model, error) 
 }
 
 // Copy puts the files that Open reads of a model of the hub into o.Copy, unless they are there and intact, so that Open needs no hub.
-func Copy(ctx context.Context, address string, o Options) error {
+func (locate Locator) Copy(ctx context.Context, address string, o Options) error {
 	to := o.Copy
-	found, damage := locateCopy(ctx, address, Options{SHA256: o.SHA256, Copy: to})
+	found, damage := InCopy(ctx, address, Options{SHA256: o.SHA256, Copy: to})
 	replace := errors.Is(damage, errDamaged) || errors.Is(damage, ErrOther) || errors.Is(damage, storage.ErrNotFound)
 	if !replace && (found != nil || damage != nil) {
 		return damage
 	}
 	o.Copy, o.Bare = nil, true
-	m, err := Open(ctx, address, o)
+	m, err := locate.Open(ctx, address, o)
 	if err != nil && errors.Is(damage, errDamaged) {
 		return fmt.Errorf("replace the damaged copy in %s: %w", to.URL(), err)
 	}
 	if err != nil {
 		return err
 	}
-	from, ok := m.Folder.(*hub.Snapshot)
+	from, ok := m.Folder.(Repository)
 	if !ok {
 		return fmt.Errorf("%s is not a model on the Hugging Face hub", address)
 	}
@@ -183,14 +182,14 @@ func Copy(ctx context.Context, address string, o Options) error {
 
 // CopyImageTower is Copy for a model with a text tower, which it leaves out. The copy has the same digest and gives the same features. For any other
 // model it copies nothing, and returns no names. The last of the names describes the copy.
-func CopyImageTower(ctx context.Context, address string, o Options) (names []string, err error) {
+func (locate Locator) CopyImageTower(ctx context.Context, address string, o Options) (names []string, err error) {
 	to := o.Copy
 	o.Copy = nil
-	m, err := Open(ctx, address, o)
+	m, err := locate.Open(ctx, address, o)
 	if err != nil {
 		return nil, err
 	}
-	from, ok := m.Folder.(*hub.Snapshot)
+	from, ok := m.Folder.(Repository)
 	if _, _, noText := m.Text(); !ok || noText != nil || m.File != candidates[0] {
 		return nil, nil
 	}
@@ -237,9 +236,9 @@ func Discard(ctx context.Context, folder storage.Bucket) error {
 	return nil
 }
 
-func copyFile(ctx context.Context, from *hub.Snapshot, to storage.Bucket, name string) error {
+func copyFile(ctx context.Context, from Repository, to storage.Bucket, name string) error {
 	path, _, err := from.LocalFile(ctx, name)
-	if err != nil || isFile(name) && link(path, to, name) {
+	if err != nil || IsFile(name) && link(path, to, name) {
 		return err
 	}
 	f, err := system.Open(path)
@@ -251,7 +250,7 @@ func copyFile(ctx context.Context, from *hub.Snapshot, to storage.Bucket, name s
 	if err != nil {
 		return err
 	}
-	if folder := localFolder(to); folder != "" && isFile(name) {
+	if folder := localFolder(to); folder != "" && IsFile(name) {
 		if err := disk.CheckSpare(folder, info.Size()); err != nil {
 			return err
 		}

@@ -1,6 +1,6 @@
 // Package weights opens trained networks in their original formats, without conversion: a PyTorch or safetensors file, a Pupil, timm or Hugging Face
-// folder, a Teachable Machine image model, or the name of a network published by torchvision or on the Hugging Face hub.
+// folder, or a Teachable Machine image model. It reads from any bucket, and leaves addresses and downloads to a [Locator].
 //
-// [Open] identifies the architecture by the names and shapes of the tensors, gives these torchvision's names, and takes from a
+// [Locator.Open] identifies the architecture by the names and shapes of the tensors, gives these torchvision's names, and takes from a
 // config.json what weights do not show. Package internal/zoo/trained makes a network of it.
 package weights

@@ -15,7 +15,8 @@ import (
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
-	"pupil/internal/zoo/hub"
+	"pupil/internal/zoo/hubref"
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
 )
@@ -33,7 +34,7 @@ func exampleFiles(t *testing.T) map[string][]byte {
 
 func open(t *testing.T, address string, o weights.Options) *weights.Model {
 	t.Helper()
-	m, err := weights.Open(t.Context(), address, o)
+	m, err := lookup.Open(t.Context(), address, o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,7 +79,7 @@ func TestHubFileOfWeights(t *testing.T) {
 		for name := range strings.FieldsSeq(names) {
 			files[name] = nil
 		}
-		m, err := weights.Locate(t.Context(), "hf://acme/net@"+h.Publish("acme/net", testhub.Model{Files: files}), weights.Options{})
+		m, err := lookup.Locate(t.Context(), "hf://acme/net@"+h.Publish("acme/net", testhub.Model{Files: files}), weights.Options{})
 		if err == nil && m.File != want || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %+v, %v", names, m, err)
 		}
@@ -99,13 +100,13 @@ func TestMisspeltPath(t *testing.T) {
 	t.Chdir(t.TempDir())
 	testfile.Write(t, "models/two", nil)
 	for path, requests := range map[string]int{"timm/one": 1, "runs/one": 0, "cars/best": 0, "models/one": 0, "runs/one.pth": 0, "run/student": 0} {
-		_, err := weights.Open(t.Context(), path, weights.Options{})
+		_, err := lookup.Open(t.Context(), path, weights.Options{})
 		if n := len(h.Requests()); !errors.Is(err, storage.ErrNotFound) || n != requests || n > 0 && !strings.Contains(err.Error(), "no such file or folder") {
 			t.Errorf("%s: %d requests: %v", path, n, err)
 		}
 	}
 	h.Inject(func(w http.ResponseWriter, _ *http.Request, _ http.Handler) { w.WriteHeader(http.StatusBadGateway) })
-	if _, err := weights.Open(t.Context(), "timm/one", weights.Options{}); !errors.Is(err, storage.ErrNotFound) || len(h.Requests()) != 1 {
+	if _, err := lookup.Open(t.Context(), "timm/one", weights.Options{}); !errors.Is(err, storage.ErrNotFound) || len(h.Requests()) != 1 {
 		t.Errorf("while the hub is down: %v", err)
 	}
 }
@@ -114,11 +115,11 @@ func TestCopyOfHubModel(t *testing.T) {
 	h, files, folder := testhub.Use(t), exampleFiles(t), t.TempDir()
 	pinned := "hf://acme/net@" + h.Publish("acme/net", testhub.Model{Files: files, Licence: "mit"})
 	o := weights.Options{Copy: testbucket.Folder(t, folder), SHA256: strings.Repeat("0", 64)}
-	if err := weights.Copy(t.Context(), pinned, o); !errors.Is(err, weights.ErrOther) {
+	if err := lookup.Copy(t.Context(), pinned, o); !errors.Is(err, weights.ErrOther) {
 		t.Errorf("with another SHA-256: %v", err)
 	}
 	o.SHA256 = fmt.Sprintf("%x", sha256.Sum256(files[weightsFile]))
-	if err := weights.Copy(t.Context(), pinned, o); err != nil {
+	if err := lookup.Copy(t.Context(), pinned, o); err != nil {
 		t.Fatal(err)
 	}
 	original, _ := os.Stat(filepath.Join(h.Cache, "models--acme--net", "blobs", o.SHA256))
@@ -130,26 +131,26 @@ func TestCopyOfHubModel(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Setenv("HF_HUB_OFFLINE", "1")
-	if m := open(t, pinned, o); m.Digest != open(t, example, weights.Options{}).Digest || m.Licence != "mit" || weights.Copy(t.Context(), pinned, o) != nil {
+	if m := open(t, pinned, o); m.Digest != open(t, example, weights.Options{}).Digest || m.Licence != "mit" || lookup.Copy(t.Context(), pinned, o) != nil {
 		t.Error("the copy is another model, or is made again")
 	}
-	if _, err := weights.Open(t.Context(), "hf://acme/other", o); !errors.Is(err, hub.ErrOffline) {
+	if _, err := lookup.Open(t.Context(), "hf://acme/other", o); !errors.Is(err, hubref.ErrOffline) {
 		t.Errorf("the copy is taken for another model: %v", err)
 	}
-	if _, err := weights.Open(t.Context(), pinned, weights.Options{Copy: o.Copy, SHA256: strings.Repeat("0", 64)}); !errors.Is(err, weights.ErrOther) {
+	if _, err := lookup.Open(t.Context(), pinned, weights.Options{Copy: o.Copy, SHA256: strings.Repeat("0", 64)}); !errors.Is(err, weights.ErrOther) {
 		t.Errorf("the copy is taken for other weights: %v", err)
 	}
 	for _, name := range []string{weightsFile, weights.ConfigFile, "source.json"} {
 		testfile.Write(t, filepath.Join(folder, name), []byte("{}"))
-		if _, err := weights.Open(t.Context(), pinned, o); err == nil || !strings.Contains(err.Error(), name+" is damaged") {
+		if _, err := lookup.Open(t.Context(), pinned, o); err == nil || !strings.Contains(err.Error(), name+" is damaged") {
 			t.Errorf("with another %s: %v", name, err)
 		}
 	}
-	if err := weights.Copy(t.Context(), pinned, o); !errors.Is(err, hub.ErrOffline) || !strings.Contains(err.Error(), "replace the damaged copy") {
+	if err := lookup.Copy(t.Context(), pinned, o); !errors.Is(err, hubref.ErrOffline) || !strings.Contains(err.Error(), "replace the damaged copy") {
 		t.Errorf("a damaged copy without the hub: %v", err)
 	}
 	t.Setenv("HF_HUB_OFFLINE", "")
-	if err := weights.Copy(t.Context(), pinned, o); err != nil {
+	if err := lookup.Copy(t.Context(), pinned, o); err != nil {
 		t.Fatal(err)
 	}
 	open(t, pinned, o)

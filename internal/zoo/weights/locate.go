@@ -5,24 +5,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"os"
 	"path"
 	"slices"
 	"strings"
 
-	"pupil/internal/base/system"
-	"pupil/internal/zoo/hub"
-	"pupil/internal/zoo/hubref"
-	"pupil/internal/zoo/pretrained"
 	"pupil/storage"
 	"pupil/storage/checksum"
 	"pupil/storage/location"
-	"pupil/storage/npy"
 )
-
-// Scheme begins the URL of weights that torchvision publishes: torchvision://resnet18.
-const Scheme = "torchvision://"
 
 // candidates are the names of weights in a folder, the first that is there counts.
 var candidates = []string{
@@ -38,62 +29,28 @@ const learnedFile = "learned.json"
 // extensions are those of files of weights, also of some that Decode names and refuses.
 var extensions = []string{".pth", ".pt", ".th", ".safetensors", ".bin", ".ckpt", ".tar", ".zip", ".h5", ".keras", ".tflite", ".onnx"}
 
-// Locate finds what a user has named, as Open does, but does not read it: Folder, File and Licence are set. Weights of torchvision are downloaded
-// now, the files of a model of the Hugging Face hub when they are first read.
-func Locate(ctx context.Context, address string, o Options) (*Model, error) {
-	if npy.Named(address) {
-		return nil, fmt.Errorf("%w: %s is a file of features; only the --teacher of train, init and check takes one", ErrFormat, location.Redact(address))
-	}
-	find := locateInStorage
-	if hubref.Names(address, "") {
-		if m, err := locateCopy(ctx, address, o); m != nil || err != nil {
-			return m, err
-		}
-		find = locateOnHub
-	}
-	m, err := find(ctx, address, o)
-	if errors.Is(err, storage.ErrNotFound) && !hubref.Names(address, "") && hubref.Resembles(address, "") {
-		return nil, mark{fmt.Errorf("there is no file or folder %s; for a model on the Hugging Face hub, write %s%[1]s", address, hubref.Scheme), storage.ErrNotFound}
-	}
-	if err != nil {
-		return m, err
-	}
-	if o.Cache != nil && m.pinned == "" && !location.Local(m.Folder.URL()) {
-		if err := m.throughCache(ctx, o.Cache, map[string]string{}); err != nil {
-			return nil, err
-		}
-	}
-	return m, m.require(ctx, o.SHA256)
+// InFile returns the model in one of a folder's files, without reading it.
+func InFile(ctx context.Context, folder storage.Bucket, file string) (*Model, error) {
+	m := &Model{Folder: folder, File: file}
+	return m, m.has(ctx, file)
 }
 
-func locateInStorage(ctx context.Context, address string, o Options) (*Model, error) {
-	name, published := strings.CutPrefix(address, Scheme)
-	if published || Name(address) {
-		var err error
-		if address, err = pretrained.Find(ctx, name, o.Progress); err != nil {
-			return nil, err
-		}
+// OfTorchvision is InFile for weights that torchvision has published, whose classes are those of ImageNet.
+func OfTorchvision(ctx context.Context, folder storage.Bucket, file string) (*Model, error) {
+	m, err := InFile(ctx, folder, file)
+	m.imageNet = true
+	return m, err
+}
+
+// InFolder returns the model in a folder, without reading it. A run's folder stands for its best model, and enter opens the subfolder of that.
+func InFolder(ctx context.Context, folder storage.Bucket, enter func(name string) (storage.Bucket, error)) (*Model, error) {
+	m := &Model{Folder: folder, folder: true}
+	inner, err := m.bestOfRun(ctx)
+	if inner != "" {
+		m.Folder, err = enter(inner)
 	}
-	place, err := location.FromPath(address)
 	if err != nil {
 		return nil, err
-	}
-	m := &Model{folder: !single(place)}
-	if !m.folder {
-		if place, m.File, err = location.Split(place); err != nil {
-			return nil, err
-		}
-	}
-	if m.Folder, err = location.Open(ctx, place); err != nil {
-		return nil, err
-	}
-	if !m.folder {
-		return m, m.has(ctx, m.File)
-	}
-	if inner, err := m.enterRun(ctx, place); err != nil {
-		return nil, err
-	} else if inner != "" {
-		return locateInStorage(ctx, inner, o)
 	}
 	for _, name := range candidates {
 		if err = m.has(ctx, name); err == nil || !errors.Is(err, storage.ErrNotFound) {
@@ -101,25 +58,25 @@ func locateInStorage(ctx context.Context, address string, o Options) (*Model, er
 			return m, err
 		}
 	}
-	if m.File = m.only(ctx, place); m.File != "" {
+	if m.File = m.only(ctx, ""); m.File != "" {
 		return m, m.has(ctx, m.File)
 	}
-	m.File = path.Join(onnxFolder, cmp.Or(m.only(ctx, place+"/"+onnxFolder), onnxFile)) // as in a copy of a repository of the hub
+	m.File = path.Join(onnxFolder, cmp.Or(m.only(ctx, onnxFolder), onnxFile)) // as in a copy of a repository of the hub
 	if m.has(ctx, m.File) == nil {
 		return m, nil
 	}
 	return nil, fmt.Errorf("%s contains no weights, such as %s: %w", m.Folder.URL(), candidates[0], storage.ErrNotFound)
 }
 
-// enterRun returns the folder of the best model, if the model's Folder is that of a run; else "".
-func (m *Model) enterRun(ctx context.Context, place string) (string, error) {
+// bestOfRun returns the subfolder of the best model, if the model's Folder is that of a run; else "".
+func (m *Model) bestOfRun(ctx context.Context) (string, error) {
 	has := func(key string) bool { return m.has(ctx, key) == nil }
 	if has(ConfigFile) || !slices.ContainsFunc([]string{"run.json", "train.json", "summary.json"}, has) {
 		return "", nil
 	}
 	for _, folder := range []string{"best", "student"} { // each gets its config.json last
 		if has(folder + "/" + ConfigFile) {
-			return location.Join(place, folder)
+			return folder, nil
 		}
 	}
 	if has("train.lock") || has("answers.safetensors") || has("logs/worker-0.log") {
@@ -128,10 +85,20 @@ func (m *Model) enterRun(ctx context.Context, place string) (string, error) {
 	return "", nil
 }
 
+// Apply makes a model that has been found follow the options' Cache and SHA256.
+func (m *Model) Apply(ctx context.Context, o Options) error {
+	if o.Cache != nil && m.pinned == "" && !location.Local(m.Folder.URL()) {
+		if err := m.throughCache(ctx, o.Cache, map[string]string{}); err != nil {
+			return err
+		}
+	}
+	return m.require(ctx, o.SHA256)
+}
+
 // has is nil if an object is there.
 func (m *Model) has(ctx context.Context, key string) error {
-	if s, ok := m.Folder.(*hub.Snapshot); ok {
-		return s.Has(key) // without a download
+	if r, ok := m.Folder.(Repository); ok {
+		return r.Has(key) // without a download
 	}
 	r, err := m.Folder.Get(ctx, key, 0, 1)
 	if err != nil {
@@ -140,40 +107,16 @@ func (m *Model) has(ctx context.Context, key string) error {
 	return r.Close()
 }
 
-// Name reports whether an address is the name of published weights: one that is known, where no file or folder has it.
-func Name(address string) bool {
-	if !pretrained.Known(address) {
-		return false
-	}
-	_, err := os.Lstat(address)
-	return errors.Is(err, os.ErrNotExist)
-}
-
-// single distinguishes a file from a folder: on this machine by looking at it, in a store by its extension.
-func single(place string) bool {
-	u, err := url.Parse(place)
-	if err != nil {
-		return false
-	}
-	if location.Local(place) {
-		info, err := os.Stat(system.FilePath(u.Path))
-		if err == nil {
-			return !info.IsDir()
-		}
-	}
-	return isFile(u.Path)
-}
-
-// isFile reports by its name whether a path is that of a file of weights.
-func isFile(name string) bool {
+// IsFile reports by its name whether a path is that of a file of weights.
+func IsFile(name string) bool {
 	return slices.Contains(candidates, path.Base(name)) || slices.Contains(extensions, strings.ToLower(path.Ext(name)))
 }
 
-// only is the file of weights in a folder, if there is one alone; else "".
-func (m *Model) only(ctx context.Context, place string) string {
+// only is the file of weights in the model's folder or in one below it, if there is one alone; else "".
+func (m *Model) only(ctx context.Context, below string) string {
 	var names []string
-	if u, err := url.Parse(place); err == nil && location.Local(place) {
-		entries, _ := os.ReadDir(system.FilePath(u.Path)) // a folder that is not there has none
+	if folder := m.localPath(below); folder != "" {
+		entries, _ := os.ReadDir(folder) // a folder that is not there has none
 		for _, e := range entries {
 			if !e.IsDir() {
 				names = append(names, e.Name())

@@ -7,13 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"pupil/internal/net/arch"
 	"pupil/internal/net/blockwise"
 	"pupil/internal/net/onnxgraph"
 	"pupil/internal/net/yolo"
-	"pupil/internal/zoo/pretrained"
 	"pupil/storage"
 	"pupil/storage/checksum"
 	"pupil/storage/diskcache"
@@ -28,14 +26,14 @@ const (
 	maxWeights = 8 << 30
 )
 
-// Options are what Open may be told. The zero value is right for most uses.
+// Options are what a Locator may be told. The zero value is right for most uses.
 type Options struct {
-	Size     int                 // of the images, where nothing says it; 0: 224, or 32 of networks for small images
-	Progress pretrained.Progress // of a download; nil: nobody is told
-	Bare     bool                // only the tensors are wanted: a network that is not known is not an error
+	Size     int                     // of the images, where nothing says it; 0: 224, or 32 of networks for small images
+	Progress func(done, total int64) // of a download; nil: nobody is told
+	Bare     bool                    // only the tensors are wanted: a network that is not known is not an error
 
 	SHA256 string           // that the file of the weights must have, in hex, else ErrOther; "": any
-	Copy   storage.Bucket   // a folder in which Copy may have put a model of the hub, which is then read from there; nil: none
+	Copy   storage.Bucket   // a folder in which lookup.Copy may have put a model of the hub, which is then read from there; nil: none
 	Cache  *diskcache.Cache // through which weights of a remote store are read; nil: none
 
 	// Earlier prepares images as the builds up to b87f006 did, for the heads and galleries that they made: always bilinear, without the defaults of the
@@ -48,7 +46,7 @@ type Model struct {
 	Config  Config               // what it is
 	Written []byte               // config.json if it is Pupil's and complete, as it was written; else nil
 	Tensors []safetensors.Tensor // its weights by Pupil's names; those of a transformer may be read-only memory
-	Digest  string               // of the bytes; see Open
+	Digest  string               // of the bytes; see Locator.Open
 	Revised string               // digest of the bytes and the preparation, if that is not the earlier one (see Options); else ""
 	Notes   []string             // what was assumed, and what is most likely wrong: whole sentences for the user
 	Folder  storage.Bucket       // where it lies
@@ -77,20 +75,21 @@ type Model struct {
 	whole      string            // see source
 }
 
-// Open finds and reads what a user has named: a path or URL of a file or a folder, or, where there is no such file, one of
-// pretrained.Names, which may also be written as torchvision://NAME, or a model of the Hugging Face hub (see package hubref).
-// A run's folder stands for its best model. Open is the only way to a download.
+// Locator finds the weights that an address names, but does not read them: Folder, File and Licence are set. The one for all that a user can name is
+// lookup.Locate.
+type Locator func(ctx context.Context, address string, o Options) (*Model, error)
+
+// Open finds and reads the weights at an address.
 //
 // The digest of a single file is its SHA-256; of a folder with a config.json what "sha256sum config.json FILE | sha256sum"
 // prints, and so on with other files that say something.
 //
 // Errors wrap storage.ErrNotFound where there is nothing, else ErrFormat, ErrUnknown or those of the formats' packages.
-func Open(ctx context.Context, address string, o Options) (*Model, error) {
-	m, err := Locate(ctx, address, o)
+func (locate Locator) Open(ctx context.Context, address string, o Options) (*Model, error) {
+	m, err := locate(ctx, address, o)
 	if err != nil {
 		return nil, err
 	}
-	m.imageNet = strings.HasPrefix(address, Scheme) || Name(address)
 	b, c, err := m.read(ctx)
 	if err != nil {
 		return nil, err
@@ -142,7 +141,7 @@ func Open(ctx context.Context, address string, o Options) (*Model, error) {
 	return m, nil
 }
 
-// checkUpload compares what was read of an uploaded model with the name of its folder. Locate has checked a copy of a model of the hub.
+// checkUpload compares what was read of an uploaded model with the name of its folder. InCopy has checked a copy of a model of the hub.
 func (m *Model) checkUpload(ctx context.Context, weightsSum string) error {
 	if m.pinned != "" {
 		return nil

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"pupil/internal/net/arch"
-	"pupil/internal/zoo/hub"
+	"pupil/internal/zoo/hubref"
 	"pupil/internal/zoo/tokenizer"
 	"pupil/storage"
 	"pupil/storage/safetensors"
@@ -70,7 +70,7 @@ func (m *Model) describeTransformer(file *safetensors.File, b sidecars, how read
 // readProcessor returns the image_processor of the processorFile; nil: there is none.
 func (m *Model) readProcessor(ctx context.Context) ([]byte, error) {
 	data, err := m.readFile(ctx, processorFile, maxConfig)
-	if errors.Is(err, storage.ErrNotFound) || errors.Is(err, hub.ErrOffline) { // earlier builds did not download it
+	if errors.Is(err, storage.ErrNotFound) || errors.Is(err, hubref.ErrOffline) { // earlier builds did not download it
 		return nil, nil
 	}
 	var both struct {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"pupil/internal/tools/testfile"
+	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/torchfile"
 	"pupil/internal/zoo/weights"
 	"pupil/storage/safetensors"
@@ -25,7 +26,7 @@ func TestStrangers(t *testing.T) {
 	} {
 		file := filepath.Join(t.TempDir(), "resnet18.pth")
 		testfile.Write(t, file, []byte(text))
-		if _, err := weights.Open(t.Context(), file, weights.Options{}); !errors.Is(err, weights.ErrFormat) || !strings.Contains(err.Error(), want) ||
+		if _, err := lookup.Open(t.Context(), file, weights.Options{}); !errors.Is(err, weights.ErrFormat) || !strings.Contains(err.Error(), want) ||
 			!strings.Contains(err.Error(), "resnet18.pth") {
 			t.Errorf("%q: got %v", text, err)
 		}
@@ -71,7 +72,7 @@ func TestUnknownNetworks(t *testing.T) {
 		}
 		file := filepath.Join(t.TempDir(), "a.safetensors")
 		testfile.Write(t, file, data)
-		if _, err := weights.Open(t.Context(), file, weights.Options{}); !errors.Is(err, weights.ErrUnknown) || !strings.Contains(err.Error(), want) ||
+		if _, err := lookup.Open(t.Context(), file, weights.Options{}); !errors.Is(err, weights.ErrUnknown) || !strings.Contains(err.Error(), want) ||
 			!strings.Contains(err.Error(), "ONNX, and any network can teach") {
 			t.Errorf("got %v, want %q", err, want)
 		}
@@ -79,7 +80,7 @@ func TestUnknownNetworks(t *testing.T) {
 }
 
 func Example() {
-	m, err := weights.Open(context.Background(), "../../../deploy/examples/fashion-teacher", weights.Options{})
+	m, err := lookup.Open(context.Background(), "../../../deploy/examples/fashion-teacher", weights.Options{})
 	if err != nil {
 		fmt.Println(err)
 		return

@@ -12,6 +12,7 @@ import (
 	"pupil/internal/data/images"
 	"pupil/internal/learn/verification"
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/worker/evaluation/measure"
 )
 
@@ -256,7 +257,7 @@ func TestOf(t *testing.T) {
 }
 
 func TestRobust(t *testing.T) {
-	m, err := model.Open(t.Context(), "../../../deploy/examples/fashion-teacher")
+	m, err := inference.Open(t.Context(), "../../../deploy/examples/fashion-teacher")
 	if err != nil {
 		t.Fatal(err)
 	}

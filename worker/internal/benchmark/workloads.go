@@ -95,7 +95,7 @@ func training(pretrained bool) workload {
 		if err != nil {
 			return err
 		}
-		t, err := n.NewTraining(state, c)
+		t, err := train.New(n.Graph(), state, c)
 		if err != nil {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 
 	"pupil/internal/job"
 	"pupil/storage"
+	"pupil/storage/buckets"
 	"pupil/storage/location"
 )
 
@@ -40,7 +41,7 @@ type run struct {
 
 // Start returns an Observer, and the function that ends it after a last write.
 func Start(worker string, logger *slog.Logger) (o *Observer, stop func()) {
-	return start(worker, logger, location.Open)
+	return start(worker, logger, buckets.Open)
 }
 
 func start(worker string, logger *slog.Logger, open func(context.Context, string) (storage.Bucket, error)) (*Observer, func()) {
@@ -86,14 +87,14 @@ func (o *Observer) Begin(name, url string, submitted int64, spec *job.Spec) (end
 	}
 }
 
-// buckets opens remote buckets once. Local ones are opened each time, since a mount may have come to stand for them.
-type buckets struct {
+// bucketSet opens remote buckets once. Local ones are opened each time, since a mount may have come to stand for them.
+type bucketSet struct {
 	open func(context.Context, string) (storage.Bucket, error)
 	kept map[string]storage.Bucket
 }
 
 // reach opens a bucket, and makes sure that it has a key.
-func (c *buckets) reach(ctx context.Context, url, key string) (b storage.Bucket, err error) {
+func (c *bucketSet) reach(ctx context.Context, url, key string) (b storage.Bucket, err error) {
 	const most = 4
 	if b = c.kept[url]; b == nil {
 		if b, err = c.open(ctx, url); err != nil {

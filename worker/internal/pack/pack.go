@@ -20,7 +20,7 @@ import (
 	"pupil/internal/learn/facecrop"
 	"pupil/internal/task/tasks"
 	"pupil/storage"
-	"pupil/storage/location"
+	"pupil/storage/buckets"
 )
 
 // Packer is a listing of a job's images. Shards count through the training images, and then through the held-out ones.
@@ -60,7 +60,7 @@ func Done(ctx context.Context, spec *job.Spec) (bool, error) {
 }
 
 func exists(ctx context.Context, url string) (bool, error) {
-	b, err := location.Open(ctx, url)
+	b, err := buckets.Open(ctx, url)
 	if err == nil {
 		_, err = dataset.Open(ctx, b)
 	}
@@ -105,7 +105,7 @@ func (p *Packer) Close() { _ = p.sources.Close() } // temporary files only
 func (p *Packer) Images() int { return p.images }
 
 func (p *Packer) add(ctx context.Context, url string, s *dataset.Source) error {
-	to, err := location.Open(ctx, url)
+	to, err := buckets.Open(ctx, url)
 	if err != nil {
 		return err
 	}

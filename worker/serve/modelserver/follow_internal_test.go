@@ -4,12 +4,12 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/net/nn"
 )
 
 func TestServerNoticesAnotherStudent(t *testing.T) {
-	m, err := model.Open(t.Context(), "../../../deploy/examples/fashion-teacher")
+	m, err := inference.Open(t.Context(), "../../../deploy/examples/fashion-teacher")
 	if err == nil {
 		err = checkUnchanged(t.Context(), m)
 	}
