@@ -19,6 +19,7 @@ import (
 
 	"pupil/internal/base/random"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/source"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
@@ -85,7 +86,7 @@ func BenchmarkImport(b *testing.B) {
 	const count = 400
 	root := photographs(b, count)
 	for b.Loop() {
-		s, err := dataset.OpenSource(b.Context(), root, source.Options{})
+		s, err := intake.OpenSource(b.Context(), root, source.Options{})
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -15,6 +15,8 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/cli/config"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/imagefile"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/source"
 	"pupil/internal/model/inference"
 	"pupil/internal/task/tasks"
@@ -98,9 +100,9 @@ func importData(cmd *cobra.Command, place, dest string, f importFlags) error {
 		return config.Usage(err)
 	}
 	meter := config.Meter(cmd.ErrOrStderr(), "decoding", "clips")
-	parts, err := tasks.Read(cmd.Context(), place, source.Options{
+	parts, err := tasks.Read(cmd.Context(), intake.At(place, source.Options{
 		Labels: f.labels.From, Columns: columns, Classes: f.classes, Task: f.labels.Task, Assume: f.labels.Assume, Progress: meter.Set,
-	})
+	}))
 	meter.Close()
 	if err != nil {
 		return err
@@ -117,7 +119,7 @@ func importData(cmd *cobra.Command, place, dest string, f importFlags) error {
 // importParts packs each split into a dataset of its own.
 func importParts(cmd *cobra.Command, parts dataset.Parts, dest string, f importFlags) (err error) {
 	var all []*imported
-	var refused []source.Refusal
+	var refused []imagefile.Refusal
 	for _, s := range parts {
 		place := dest
 		if s.Split != "" {
@@ -150,9 +152,9 @@ func importParts(cmd *cobra.Command, parts dataset.Parts, dest string, f importF
 // imported is a dataset that was packed, as --json describes it.
 type imported struct {
 	dataset.Manifest
-	Refused []source.Refusal `json:"refused"`
-	Others  map[string]int   `json:"others,omitempty"` // files that are no images, by ending
-	Place   string           `json:"place,omitempty"`  // of a split
+	Refused []imagefile.Refusal `json:"refused"`
+	Others  map[string]int      `json:"others,omitempty"` // files that are no images, by ending
+	Place   string              `json:"place,omitempty"`  // of a split
 
 	dest string
 }
@@ -192,13 +194,13 @@ func importSource(cmd *cobra.Command, src *dataset.Source, dest string, f import
 	for _, r := range done.Refused {
 		fmt.Fprintf(cmd.ErrOrStderr(), "left out: %s\n", plain.Short(r.Origin+": "+r.Reason))
 	}
-	if errors.Is(err, source.ErrImage) {
+	if errors.Is(err, imagefile.ErrImage) {
 		err = fmt.Errorf("%w\nfix or remove it and try again, or skip such images with --keep-going", err)
 	}
 	return done, err
 }
 
-func writeRefused(file string, refused []source.Refusal) error {
+func writeRefused(file string, refused []imagefile.Refusal) error {
 	if file == "" {
 		return nil
 	}

@@ -26,6 +26,7 @@ import (
 	"pupil/internal/cli/config"
 	"pupil/internal/data/classname"
 	"pupil/internal/data/source"
+	"pupil/internal/data/spelling"
 	"pupil/internal/data/target"
 	"pupil/internal/learn/face"
 	"pupil/internal/net/arch"
@@ -327,7 +328,7 @@ func checkWords(c *plan.Config, given bool) (err error) {
 		return fmt.Errorf("--classes has %s; give two or more, separated by commas, or add --task tags or --task boxes", count(len(c.Classes), "name"))
 	}
 	for i, class := range c.Classes {
-		c.Classes[i] = source.ClassName(class)
+		c.Classes[i] = spelling.Class(class)
 	}
 	if c.Classes, c.Descriptions, err = classname.Split(c.Classes); err != nil {
 		return fmt.Errorf("--classes: %w", err)

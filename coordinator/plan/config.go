@@ -18,7 +18,7 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/data/labelfile"
 	"pupil/internal/data/matters"
-	"pupil/internal/data/source"
+	"pupil/internal/data/spelling"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
 	"pupil/internal/learn/confidence"
@@ -310,7 +310,7 @@ func jobName(folder string) string {
 			return r
 		}
 		return '-'
-	}, source.ClassName(folder))
+	}, spelling.Class(folder))
 	if name = strings.Trim(name, "-."); name == "" {
 		return "pictures"
 	}

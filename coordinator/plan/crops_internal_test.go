@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"pupil/internal/base/system"
-	"pupil/internal/data/dataset"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/source"
 	"pupil/internal/learn/face/yunet"
 	"pupil/internal/learn/facecrop"
@@ -26,7 +26,7 @@ func TestFaceRounds(t *testing.T) {
 	for i := range images {
 		testfile.Write(t, fmt.Sprintf("%s/%d.png", folder, i), testface.PNG(t, testface.Draw(96, 96, testface.Face{Person: i, X: 8, Y: 16, Cell: 8})))
 	}
-	s, err := dataset.OpenSource(t.Context(), folder, source.Options{Labels: source.None})
+	s, err := intake.OpenSource(t.Context(), folder, source.Options{Labels: source.None})
 	finder, other := yunet.Open(t.Context(), testface.Finder(t), nil)
 	if err := errors.Join(err, other); err != nil {
 		t.Fatal(err)

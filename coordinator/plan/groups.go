@@ -9,6 +9,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/site"
 	"pupil/internal/data/source"
@@ -21,7 +22,7 @@ func (v *surveyor) findGroups(ctx context.Context, parts dataset.Parts, main boo
 	o := source.Options{Labels: v.Labels, Columns: v.Columns}
 	if main && v.Groups == "" { // a packed dataset may have some
 		if v.grouping = parts[0].Groups; v.grouping == "" && !v.sample && !v.Faces {
-			v.Groups = parts.DetectGroups(ctx, o, v.notice)
+			v.Groups = intake.DetectGroups(ctx, parts, o, v.notice)
 			v.detected = v.Groups != ""
 		}
 	}
@@ -34,7 +35,7 @@ func (v *surveyor) findGroups(ctx context.Context, parts dataset.Parts, main boo
 		return nil
 	}
 	v.grouping = rule
-	err := parts.FindGroups(ctx, rule, o)
+	err := intake.FindGroups(ctx, parts, rule, o)
 	switch lacks := errors.Is(err, source.ErrNoGroups); {
 	case lacks && !main:
 		v.explain(fmt.Sprintf("--groups finds no groups in %s", parts[0].Place))

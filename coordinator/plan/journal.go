@@ -8,7 +8,8 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/dataset"
-	"pupil/internal/data/video"
+	"pupil/internal/data/framename"
+	"pupil/internal/data/source"
 	"pupil/internal/task"
 )
 
@@ -63,7 +64,7 @@ func areThere(images int) string {
 
 // warnOtherFiles warns of files that are no images.
 func (j *journal) warnOtherFiles(s *dataset.Source) {
-	for _, text := range s.Unread() {
+	for _, text := range source.Unread(s.Others) {
 		j.warn("%s", text)
 	}
 }
@@ -108,7 +109,7 @@ func (j *journal) compareClasses(split string, train, other []string) {
 func (j *journal) warnFewClips(s *dataset.Source) {
 	const fewest, listed = 3, 5 // clips, so that one can be held out; classes
 	files := map[int]int{}
-	for i, anchor := range video.Anchors(len(s.Images), func(i int) (string, int) { return s.Images[i].Name, s.Images[i].Label }) {
+	for i, anchor := range framename.Anchors(len(s.Images), func(i int) (string, int) { return s.Images[i].Name, s.Images[i].Label }) {
 		if i == anchor {
 			files[s.Images[i].Label]++
 		}

@@ -12,6 +12,7 @@ import (
 	"pupil/internal/data/target"
 	"pupil/internal/learn/confidence"
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/task"
 	"pupil/internal/task/tasks"
 )
@@ -55,7 +56,7 @@ func (v *surveyor) oldRecalls(ctx context.Context) confidence.Recalls {
 		addresses = []string{v.Start}
 	}
 	for _, address := range addresses {
-		if m, err := model.Open(ctx, address); err == nil {
+		if m, err := inference.Open(ctx, address); err == nil {
 			if c, _ := m.Present(ctx); c != nil {
 				return c.Recalls()
 			}

@@ -14,6 +14,7 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/base/system"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/site"
 	"pupil/internal/data/source"
@@ -204,7 +205,7 @@ func (s *script) busyCluster(c *Config) {
 // bucket makes a job's images the sample of many more, which a cluster's workers have counted.
 func (s *script) bucket(c *Config, report wire.Packed) {
 	s.cluster(c)
-	sample, source := mem.New(), must(dataset.OpenSource(s.t.Context(), c.Pictures, source.Options{}))
+	sample, source := mem.New(), must(intake.OpenSource(s.t.Context(), c.Pictures, source.Options{}))
 	unlabelled, _, err := partition.Separate(source, nil, false)
 	source.Images = append(source.Images, must(unlabelled, err)...)
 	if _, _, err := dataset.Import(s.t.Context(), sample, source, dataset.ImportOptions{}); err != nil {

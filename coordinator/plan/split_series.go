@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/framename"
 	"pupil/internal/data/grouping"
-	"pupil/internal/data/video"
 )
 
 // holdOutFamiliar also holds out a few images of the series that stay in training. Series are only a guess, and whether the user's future images belong to
@@ -27,7 +27,7 @@ func (c *selection) holdOutFamiliar(s *survey) {
 	sum := func(image dataset.Image) string { return sums[identity{image.Label, image.Name}] }
 	byClass, serial := make([][]dataset.Image, len(c.train.Classes)), 0
 	for _, image := range c.train.Images {
-		if image.Label >= 0 && s.serial[sum(image)] && !s.learned[sum(image)] && !s.inspection.Seen[sum(image)] && video.Clip(image.Name) == image.Name {
+		if image.Label >= 0 && s.serial[sum(image)] && !s.learned[sum(image)] && !s.inspection.Seen[sum(image)] && framename.Clip(image.Name) == image.Name {
 			byClass[image.Label], serial = append(byClass[image.Label], image), serial+1
 		}
 	}

@@ -18,6 +18,7 @@ import (
 	"pupil/internal/data/partition"
 	"pupil/internal/data/site"
 	"pupil/internal/data/source"
+	"pupil/internal/data/spelling"
 	"pupil/internal/data/splitname"
 	"pupil/internal/data/target"
 	"pupil/storage/location"
@@ -116,7 +117,7 @@ func (v *surveyor) labelByFolders(s *dataset.Source, classes []string) {
 		folders := strings.Split(path.Dir(image.Name), "/")
 		for _, folder := range slices.Backward(folders) {
 			if _, known := labels[folder]; !known {
-				labels[folder] = classname.Index(classes, source.ClassName(folder))
+				labels[folder] = classname.Index(classes, spelling.Class(folder))
 			}
 			if s.Images[i].Label = labels[folder]; labels[folder] >= 0 || classname.Unlabelled(folder) {
 				break

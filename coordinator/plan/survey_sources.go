@@ -11,6 +11,7 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/data/classname"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/source"
 	"pupil/internal/learn/facecrop"
@@ -119,10 +120,10 @@ func (v *surveyor) openImages(ctx context.Context, place string, o source.Option
 			bar.Set(done, total)
 		}
 	}
-	parts, err := tasks.Read(ctx, place, o)
+	parts, err := tasks.Read(ctx, intake.At(place, o))
 	if err == nil && o.Columns.Label == "" && partition.LabelledByGroups(parts, v.Groups) {
 		v.sources, o.Labels = append(v.sources, parts...), source.Folders
-		parts, err = tasks.Read(ctx, place, o)
+		parts, err = tasks.Read(ctx, intake.At(place, o))
 	}
 	if bar != nil {
 		bar.Close()

@@ -11,6 +11,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/system"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/source"
 	"pupil/internal/data/splitname"
 	"pupil/internal/job"
@@ -137,7 +138,7 @@ func (f *Findings) open(ctx context.Context, key, url string) *dataset.Dataset {
 			f.fault("%s: %s contains several datasets; use the one in %s/%s", key, place, place, splitname.Train)
 			return nil
 		}
-		if s, err := dataset.OpenSource(ctx, url, source.Options{Labels: source.None}); err == nil && len(s.Images) > 0 {
+		if s, err := intake.OpenSource(ctx, url, source.Options{Labels: source.None}); err == nil && len(s.Images) > 0 {
 			f.fault("%s: the %s in %s %s not packed; pack them with `pupil data import %s DEST`, and use DEST here",
 				key, plural.Count(len(s.Images), "image"), place, plural.Word(len(s.Images), "is", "are"), place)
 			return nil

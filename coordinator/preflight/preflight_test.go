@@ -11,6 +11,7 @@ import (
 	"pupil/coordinator/preflight"
 	"pupil/internal/base/random"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/source"
 	"pupil/internal/job"
 	"pupil/internal/tools/testbucket"
@@ -56,7 +57,7 @@ func heavy(t *testing.T) string {
 
 func pack(t *testing.T, root string) string {
 	t.Helper()
-	s, err := dataset.OpenSource(t.Context(), root, source.Options{})
+	s, err := intake.OpenSource(t.Context(), root, source.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

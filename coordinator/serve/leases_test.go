@@ -18,6 +18,7 @@ import (
 	"pupil/coordinator/run/remote"
 	"pupil/internal/base/system"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/source"
 	"pupil/internal/task"
 	"pupil/internal/tools/testbucket"
@@ -51,7 +52,7 @@ func (c *cluster3) trial(p *planner, train, test string) <-chan error {
 func photographs(t *testing.T, width int) string {
 	folder, packed := t.TempDir(), system.FileURL(t.TempDir())
 	testfile.Write(t, folder+"/a.png", testface.PNG(t, testface.Draw(width, 32)))
-	s, err := dataset.OpenSource(t.Context(), folder, source.Options{Labels: source.None})
+	s, err := intake.OpenSource(t.Context(), folder, source.Options{Labels: source.None})
 	if err == nil {
 		defer s.Close()
 		_, _, err = dataset.Import(t.Context(), testbucket.Open(t, packed), s, dataset.ImportOptions{})

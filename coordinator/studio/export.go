@@ -19,7 +19,7 @@ import (
 	"pupil/internal/data/splitname"
 	"pupil/internal/job/wire"
 	"pupil/internal/learn/featurecache"
-	"pupil/internal/model"
+	"pupil/internal/model/inference"
 	"pupil/internal/net/target"
 	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/weights"
@@ -213,7 +213,7 @@ func renameClasses(ctx context.Context, folder string, n names) error {
 			return err
 		}
 	}
-	m, err := model.Open(ctx, folder)
+	m, err := inference.Open(ctx, folder)
 	if err != nil {
 		return err
 	}

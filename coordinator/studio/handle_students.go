@@ -11,7 +11,6 @@ import (
 	"pupil/coordinator/studio/album"
 	"pupil/internal/data/heif"
 	"pupil/internal/data/imagefile"
-	"pupil/internal/data/source"
 	"pupil/internal/job"
 	"pupil/internal/net/target"
 )
@@ -187,7 +186,7 @@ func (s *Studio) try(_ http.ResponseWriter, r *http.Request) (any, error) {
 		return nil, err
 	}
 	if len(answers) == 0 {
-		return nil, refuse("%s", source.ErrImage)
+		return nil, refuse("%s", imagefile.ErrImage)
 	}
 	names, err := s.project.names(n)
 	return struct {

@@ -16,13 +16,14 @@ import (
 	"pupil/internal/base/system"
 	"pupil/internal/data/heif"
 	"pupil/internal/data/source"
+	"pupil/internal/data/spelling"
 )
 
 const longestName = 120 // bytes of a class or an image: with a number and an ending it is one that all systems take
 
 // className is the folder's name for what somebody calls a class. What no name of a file can have is replaced by signs that look alike.
 func className(typed string) (string, error) {
-	name := fileName(source.ClassName(typed))
+	name := fileName(spelling.Class(typed))
 	switch {
 	case name == "":
 		return "", errors.New("a class needs a name")

@@ -8,6 +8,7 @@ import (
 	"pupil/internal/job/wire"
 	"pupil/internal/learn/confidence"
 	"pupil/internal/model"
+	"pupil/internal/model/inference"
 )
 
 // This file lets the page choose the operating point of a model for two classes.
@@ -29,7 +30,7 @@ type offer struct {
 
 // openClassifier returns the model in a folder with its classifier as it is stored, which may be nil.
 func openClassifier(ctx context.Context, folder string) (*model.Model, *model.Classifier, error) {
-	m, err := model.Open(ctx, folder)
+	m, err := inference.Open(ctx, folder)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -15,6 +15,8 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/base/system"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/imagefile"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/source"
 	"pupil/internal/data/splitname"
 	"pupil/internal/data/target"
@@ -123,15 +125,15 @@ func (p *Project) takeOut(ctx context.Context, archive string, u Upload, now *Un
 	if u.Class != "" { // the user has said what all of them are
 		options.Labels = source.None
 	}
-	parts, err := dataset.OpenParts(ctx, archive, options)
+	parts, err := intake.OpenParts(ctx, archive, options)
 	if errors.Is(err, source.ErrNotClasses) && u.Unsorted { // the page has no flag to say what they are
 		now.Notes = append(now.Notes, "its folders do not look like classes, so its images are unsorted")
-		parts, err = dataset.OpenParts(ctx, archive, source.Options{Labels: source.None})
+		parts, err = intake.OpenParts(ctx, archive, source.Options{Labels: source.None})
 	}
 	if other, ok := errors.AsType[*target.OtherError](err); ok && other.Task != taskBoxes {
 		return otherTask(other.Task)
 	} else if ok {
-		parts, err = prelabel.Task.Read(ctx, archive, source.Options{})
+		parts, err = prelabel.Task.Read(ctx, intake.At(archive, source.Options{}))
 	}
 	if err != nil {
 		return err
@@ -174,7 +176,7 @@ func (p *Project) takePart(ctx context.Context, s *dataset.Source, folder string
 		}
 	}
 	now.Total += len(s.Images)
-	now.Notes = append(now.Notes, s.Unread()...)
+	now.Notes = append(now.Notes, source.Unread(s.Others)...)
 	for _, r := range s.Refused {
 		leave(r.Origin, r.Reason)
 	}
@@ -201,7 +203,7 @@ func (p *Project) takePart(ctx context.Context, s *dataset.Source, folder string
 				test = append(test, sum)
 			}
 		}
-		if errors.Is(err, ErrNotTaken) || errors.Is(err, source.ErrImage) || errors.Is(err, errKept) {
+		if errors.Is(err, ErrNotTaken) || errors.Is(err, imagefile.ErrImage) || errors.Is(err, errKept) {
 			leave(m.Origin, err.Error())
 		} else if err != nil {
 			return err

@@ -15,6 +15,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/base/random"
+	"pupil/internal/data/argument"
 	"pupil/internal/data/images"
 	"pupil/internal/model"
 	"pupil/internal/model/inference"
@@ -224,7 +225,7 @@ func ExampleModel_Stream() {
 		fmt.Println(err)
 		return
 	}
-	set, err := images.Open(ctx, []string{"../../deploy/examples/fashion-mnist/test"}, nil)
+	set, err := argument.Open(ctx, []string{"../../deploy/examples/fashion-mnist/test"}, nil)
 	if err != nil {
 		fmt.Println(err)
 		return

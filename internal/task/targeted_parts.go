@@ -11,7 +11,6 @@ import (
 	"pupil/augment/sheet"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/dataset"
-	"pupil/internal/data/source"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
 )
@@ -19,9 +18,8 @@ import (
 // This file holds what targeted tasks implement alike.
 
 // ReadTargets finds the images at a place, with their labels for a task.
-func ReadTargets(ctx context.Context, name, place string, o source.Options) (dataset.Parts, error) {
-	o.Task = name
-	parts, err := dataset.OpenParts(ctx, place, o)
+func ReadTargets(ctx context.Context, name string, place Place) (dataset.Parts, error) {
+	parts, err := place.Labelled(ctx, name)
 	if err != nil {
 		return nil, err
 	}
@@ -31,12 +29,6 @@ func ReadTargets(ctx context.Context, name, place string, o source.Options) (dat
 		}
 	}
 	return parts, nil
-}
-
-// ReadImages finds the images at a place, for a task that reads their labels itself. Only those that are packed for the task have their targets already.
-func ReadImages(ctx context.Context, name, place string, o source.Options) (dataset.Parts, error) {
-	o.Task, o.Labels = name, source.None
-	return dataset.OpenParts(ctx, place, o)
 }
 
 // Labelled returns the labels for a fewshot.Regression: 0 for an image with a target, and -1 for the others.

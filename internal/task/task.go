@@ -8,7 +8,6 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/data/dataset"
-	"pupil/internal/data/source"
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/net/graph"
 	"pupil/loss"
@@ -21,12 +20,25 @@ type Task interface {
 
 	Traits() Traits
 
-	// Read finds the images and labels at a path or URL. It fails if the labels belong to another task.
-	Read(ctx context.Context, place string, o source.Options) (dataset.Parts, error)
+	// Read finds the images and labels at a place. It fails if the labels belong to another task.
+	Read(ctx context.Context, place Place) (dataset.Parts, error)
 
 	Student
 	Predictor
 	Grader
+}
+
+// Place is where a user has images, with what the user has said about their labels. intake.Place is one.
+type Place interface {
+	// Task and Classes are those that the user has named, if any.
+	Task() string
+	Classes() []string
+
+	// Labelled finds the images with their labels for a task. "" stands for the user's.
+	Labelled(ctx context.Context, task string) (dataset.Parts, error)
+
+	// Images finds the images for a task that reads their labels itself. Only those that are packed for the task have their targets already.
+	Images(ctx context.Context, task string) (dataset.Parts, error)
 }
 
 // Pooled is a Task whose logits follow from an image's pooled features. Any other one is dense, and implements scene.Task.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/tools/testbucket"
 	"pupil/storage"
 	"pupil/storage/buckets"
 	"pupil/storage/location"

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"pupil/internal/base/random"
-	"pupil/internal/data/images"
+	"pupil/internal/data/argument"
 	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/net/arch"
@@ -22,7 +22,7 @@ import (
 // clothes is a folder of the example's test images of some classes: of each so many, from a number on.
 func clothes(t testing.TB, first, count int, classes ...string) string {
 	t.Helper()
-	set, err := images.Open(t.Context(), []string{test}, nil)
+	set, err := argument.Open(t.Context(), []string{test}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

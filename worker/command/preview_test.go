@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/source"
 	"pupil/internal/job"
 	"pupil/internal/job/setup"
@@ -34,7 +35,7 @@ func headJob(t *testing.T, teacher string, labels int) string {
 func headJobOn(t *testing.T, photos, teacher string, labels int) string {
 	t.Helper()
 	folder := t.TempDir()
-	s, err := dataset.OpenSource(t.Context(), photos, source.Options{})
+	s, err := intake.OpenSource(t.Context(), photos, source.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/data/argument"
 	"pupil/internal/data/dataset"
-	"pupil/internal/data/images"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
 	"pupil/internal/model/gallery"
@@ -31,7 +31,7 @@ func trainedOn(t *testing.T, imgs string) string {
 		}
 	}
 	run := t.TempDir()
-	set, err := images.Open(t.Context(), []string{imgs}, nil)
+	set, err := argument.Open(t.Context(), []string{imgs}, nil)
 	must(err)
 	packed := testbucket.Folder(t, t.TempDir())
 	w, err := dataset.NewWriter(packed, dataset.WriterOptions{Classes: set.Classes})

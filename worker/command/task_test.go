@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/source"
 	"pupil/internal/evaluate"
 	"pupil/internal/job"
@@ -58,7 +59,7 @@ func packPositions(t *testing.T, offsets ...int) string {
 	for _, at := range offsets {
 		files[fmt.Sprintf("a_%.3f.png", float64(at+5)/28)] = square(t, at)
 	}
-	parts, err := tasktest.Position{}.Read(t.Context(), album(t, files), source.Options{})
+	parts, err := tasktest.Position{}.Read(t.Context(), intake.At(album(t, files), source.Options{}))
 	succeeds(t, err)
 	defer parts.Close()
 	b := tempBucket(t)
@@ -96,7 +97,7 @@ func TestSecondTaskDataset(t *testing.T) {
 	if err != nil || summary.Count != 8 || summary.Unlabelled != 0 {
 		t.Errorf("%+v, %v", summary, err)
 	}
-	parts, err := tasks.Read(t.Context(), j.Spec.Dataset.Train, source.Options{})
+	parts, err := tasks.Read(t.Context(), intake.At(j.Spec.Dataset.Train, source.Options{}))
 	succeeds(t, err)
 	defer parts.Close()
 	again, _, err := dataset.Import(t.Context(), mem.New(), parts[0], dataset.ImportOptions{ShardSize: 3})
@@ -108,7 +109,7 @@ func TestSecondTaskDataset(t *testing.T) {
 	failsWith(t, err, "is not JSON")
 
 	tasks.All = tasks.All[:len(tasks.All)-1]
-	_, err = tasks.Read(t.Context(), j.Spec.Dataset.Train, source.Options{})
+	_, err = tasks.Read(t.Context(), intake.At(j.Spec.Dataset.Train, source.Options{}))
 	failsWith(t, err, `labelled for the task "position"`)
 	_, err = setup.Open(t.Context(), j.Spec)
 	failsWith(t, err, `task "position" is unknown to this build`)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/tools/testfile"
@@ -22,7 +23,7 @@ func TestTargets(t *testing.T) {
 	for i := range 20 {
 		testfile.Write(t, filepath.Join(folder, fmt.Sprintf("%02d.png", i)), picture(t, i))
 	}
-	s, err := dataset.OpenSource(t.Context(), folder, source.Options{Labels: source.None})
+	s, err := intake.OpenSource(t.Context(), folder, source.Options{Labels: source.None})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/argument"
 	"pupil/internal/data/images"
 	"pupil/internal/data/target"
 	"pupil/internal/model"
@@ -25,7 +26,7 @@ import (
 // FitOptions are the user's choices for a new head.
 type FitOptions struct {
 	Out     string // a folder for the model with its head, or a file for the head alone; "": next to the model
-	Groups  string // see dataset.Parts.UseGroups
+	Groups  string // see intake.UseGroups
 	Replace bool   // even if the present classifier is better, or has classes that the new one lacks
 
 	// For classes only:
@@ -100,7 +101,7 @@ func Fit(ctx context.Context, r *inference.Runner, m *model.Model, inputs []stri
 
 // open finds the images with their labels. Unless the user has named a task it reads classes, or else the labels that are plainly for another task.
 func (f *fitting) open(ctx context.Context, inputs []string) (set *images.Set, printed bool, err error) {
-	o, labels := images.Options{GuessNames: true, Groups: &f.Groups}, f.runner.Labels
+	o, labels := argument.Options{GuessNames: true, Groups: &f.Groups}, f.runner.Labels
 	set, printed, err = f.runner.OpenLabelled(ctx, inputs, labels, o)
 	if other, ok := errors.AsType[*target.OtherError](err); ok && labels.Task == "" {
 		o.Task = other.Task

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"pupil/internal/data/argument"
 	"pupil/internal/data/images"
 	"pupil/internal/job/learned"
 	"pupil/internal/job/wire"
@@ -51,7 +52,7 @@ func fruits(t *testing.T, m *model.Model, first int, classes ...string) (model.F
 	t.Helper()
 	folder := t.TempDir()
 	teststudent.Pack(t, folder, []string{"apple", "banana", "grape", "lime"}, teststudent.Series(first, 8, classes...)...)
-	set, err := images.Open(t.Context(), []string{folder}, nil)
+	set, err := argument.Open(t.Context(), []string{folder}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/argument"
 	"pupil/internal/data/classname"
 	"pupil/internal/data/images"
 	"pupil/internal/job/learned"
@@ -177,7 +178,7 @@ func (e *enrolment) identities(ctx context.Context, args []string) (*images.Set,
 		}
 		return set, err
 	}
-	found, printed, err := e.runner.OpenLabelled(ctx, args, e.runner.Labels, images.Options{}) // anna/ may have beach_1.jpg and party_1.jpg
+	found, printed, err := e.runner.OpenLabelled(ctx, args, e.runner.Labels, argument.Options{}) // anna/ may have beach_1.jpg and party_1.jpg
 	if err != nil {
 		return nil, err
 	}
@@ -185,7 +186,7 @@ func (e *enrolment) identities(ctx context.Context, args []string) (*images.Set,
 	set, err := found.ByFolder()
 	if err != nil {
 		err = usage.Errorf("the images have no identities: %w. Put each identity in its own folder, or use --name or --labels", err)
-	} else if names := found.Portraits(ctx); names != nil && e.runner.Labels.From == "" && !classname.MeansStrangers(set.Classes[0]) {
+	} else if names := argument.Portraits(ctx, found); names != nil && e.runner.Labels.From == "" && !classname.MeansStrangers(set.Classes[0]) {
 		err = usage.Errorf("all images would be one identity, %q, but they have %d different names, such as %q and %q; "+
 			"use --labels names to make each name an identity, or --name if they really are one", set.Classes[0], len(names), names[0], names[1])
 	} else if !printed {

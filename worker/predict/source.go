@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/data/framename"
 	"pupil/internal/data/images"
-	"pupil/internal/data/video"
 	"pupil/internal/job/learned"
 	"pupil/internal/learn/face"
 	"pupil/internal/model"
@@ -99,7 +99,7 @@ func (s predictorSource) Frames(ctx context.Context, frames *images.Set, c model
 			s.run.videos.faceless++
 			return nil
 		}
-		if time := video.FrameTime(r.Name); time >= due {
+		if time := framename.Time(r.Name); time >= due {
 			due = time + frameGap
 			s.run.site.Add(r.Pooled, r.Encoded)
 		}

@@ -10,6 +10,7 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/progress"
+	"pupil/internal/data/framename"
 	"pupil/internal/data/images"
 	"pupil/internal/data/video"
 	"pupil/internal/model"
@@ -82,7 +83,7 @@ func (p *run) summarise(ctx context.Context, c clip, progress func(time float64)
 			how.Faces.Upright = true // ffmpeg has turned the frames
 		}
 		return p.source.Frames(working, frames, how, func(r model.Result, prediction task.Prediction) error {
-			record := task.Record{Name: c.name, Time: new(video.FrameTime(r.Name)), Prediction: prediction}
+			record := task.Record{Name: c.name, Time: new(framename.Time(r.Name)), Prediction: prediction}
 			seen.Add(*record.Time, record.Prediction)
 			if progress(*record.Time); !each {
 				return nil
@@ -113,7 +114,7 @@ func (p *run) frames(ctx context.Context, in video.Input, name string, yield fun
 		o.Side = 0
 	}
 	for f, err := range in.Frames(ctx, o) {
-		if err != nil || !yield(images.Of(video.FrameName(name, f.Time), -1, f.PPM)) {
+		if err != nil || !yield(images.Of(framename.Of(name, f.Time), -1, f.PPM)) {
 			return dropped, err
 		}
 		dropped, taken = f.Number-taken, taken+1

@@ -11,6 +11,7 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/argument"
 	"pupil/internal/data/glob"
 	"pupil/internal/data/images"
 	"pupil/internal/data/source"
@@ -161,7 +162,7 @@ func expandClips(args []string) (expanded []string) {
 
 // takeStream adds an argument if it is a stream, and reports whether it is.
 func (v *videos) takeStream(arg string) bool {
-	if video.IsURL(arg) && !images.IsImage(arg) {
+	if video.IsURL(arg) && !argument.IsImage(arg) {
 		v.clips = append(v.clips, clip{name: video.Redact(arg), named: true, stream: new(video.URL(arg, v.trust))})
 		return true
 	}
@@ -178,7 +179,7 @@ func (v *videos) takeStream(arg string) bool {
 
 // takeClips adds the clips of an argument, and reports whether it has nothing else.
 func (v *videos) takeClips(ctx context.Context, arg string) bool {
-	if info, err := os.Stat(arg); arg == "-" || !inference.IsFolder(arg) && (images.IsImage(arg) || err == nil && !info.Mode().IsRegular()) {
+	if info, err := os.Stat(arg); arg == "-" || !inference.IsFolder(arg) && (argument.IsImage(arg) || err == nil && !info.Mode().IsRegular()) {
 		return false
 	}
 	found, err := source.ListClips(ctx, arg)

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"pupil/internal/base/plain"
-	"pupil/internal/data/images"
+	"pupil/internal/data/argument"
 	"pupil/internal/data/source"
 	"pupil/internal/model"
 )
@@ -17,8 +17,8 @@ import (
 //
 // The response has a line of JSON for each image. Lines with a "note" are for the user, and one with an "error" but no "name" ends it early.
 func (s *Server) stream(ctx context.Context, w http.ResponseWriter, q question, from string) error {
-	o := images.Options{Options: source.Options{All: true, Loose: true, Labels: "none"}, Say: func(string) {}}
-	set, err := images.OpenLabelled(ctx, []string{from}, strings.NewReader(""), o)
+	o := argument.Options{Options: source.Options{All: true, Loose: true, Labels: "none"}, Say: func(string) {}}
+	set, err := argument.OpenLabelled(ctx, []string{from}, strings.NewReader(""), o)
 	if err != nil {
 		return &failure{http.StatusBadRequest, "no_images", err.Error()}
 	}

@@ -17,6 +17,7 @@ import (
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/imagefile"
 	"pupil/internal/data/labelfile"
 	"pupil/internal/data/source"
 	"pupil/internal/data/target"
@@ -40,7 +41,7 @@ type Config struct {
 	Labels  string            // as in dataset.Options
 	Columns labelfile.Columns // of that file
 	Assume  string            // as in dataset.Options
-	Groups  string            // see dataset.Parts.UseGroups
+	Groups  string            // see intake.UseGroups
 	Task    string            // what the labels are: a task's name; "": it is detected
 
 	WorkerBinary string // not used
@@ -193,7 +194,7 @@ func (c Config) read(ctx context.Context, opened parts) (*Collection, error) {
 		bar := c.Progress(strings.TrimSpace("reading "+cmp.Or(p.folder, p.Split)), "images")
 		_, err := all.Add(ctx, p.Source, p.folder, p.test, bar.Set)
 		bar.Close()
-		if errors.Is(err, source.ErrImage) {
+		if errors.Is(err, imagefile.ErrImage) {
 			return nil, usage.Mark(err)
 		} else if err != nil {
 			return nil, err

@@ -10,6 +10,7 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/imagefile"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/source"
 	"pupil/internal/task/tasks"
 )
@@ -35,7 +36,7 @@ func Folder(all dataset.Parts, i int) string {
 func (c Config) open(ctx context.Context) (all parts, err error) {
 	bar := c.Progress("decoding", "clips")
 	o := source.Options{Labels: c.Labels, Columns: c.Columns, Task: c.Task, Assume: c.Assume, Loose: true, Scored: true, Progress: bar.Set}
-	found, err := tasks.Read(ctx, c.Pictures, o)
+	found, err := tasks.Read(ctx, intake.At(c.Pictures, o))
 	bar.Close()
 	if err != nil {
 		return nil, usage.Mark(err)
@@ -47,7 +48,7 @@ func (c Config) open(ctx context.Context) (all parts, err error) {
 	for _, line := range found.Describe()[:1+len(found)] { // the notes follow with the others
 		c.Notice(line)
 	}
-	if err := found.UseGroups(ctx, c.Groups, o, c.Notice); err != nil {
+	if err := intake.UseGroups(ctx, found, c.Groups, o, c.Notice); err != nil {
 		return all, usage.Mark(err)
 	}
 	if c.Unlabelled == "" {
@@ -55,7 +56,7 @@ func (c Config) open(ctx context.Context) (all parts, err error) {
 	}
 	bar = c.Progress("decoding", "unlabelled clips")
 	defer bar.Close()
-	more, err := dataset.OpenParts(ctx, c.Unlabelled, source.Options{Labels: source.None, Progress: bar.Set})
+	more, err := intake.OpenParts(ctx, c.Unlabelled, source.Options{Labels: source.None, Progress: bar.Set})
 	if err != nil {
 		return all, usage.Mark(err)
 	}

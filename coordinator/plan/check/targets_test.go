@@ -11,6 +11,7 @@ import (
 	"pupil/coordinator/plan/check"
 	"pupil/internal/base/random"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/source"
 	"pupil/internal/learn/review"
 	"pupil/internal/task/tasks"
@@ -40,7 +41,7 @@ func reviewed(t *testing.T, task string, label func(i int) string) *check.Result
 	}
 	labels := filepath.Join(t.TempDir(), "labels.csv")
 	testfile.Write(t, labels, []byte(table))
-	parts, err := tasks.Read(t.Context(), folder, source.Options{Task: task, Labels: labels, Loose: true})
+	parts, err := tasks.Read(t.Context(), intake.At(folder, source.Options{Task: task, Labels: labels, Loose: true}))
 	if err != nil {
 		t.Fatal(err)
 	}

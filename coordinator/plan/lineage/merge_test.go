@@ -9,6 +9,7 @@ import (
 	"pupil/coordinator/plan/lineage"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/imagefile"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/site"
 	"pupil/internal/data/source"
@@ -38,7 +39,7 @@ func open(t *testing.T, scenes map[string]int, tags string) *dataset.Source {
 		o.Task, o.Labels = "tags", filepath.Join(folder, "tags.csv")
 		testfile.Write(t, o.Labels, []byte("file,tags\n"+tags))
 	}
-	s := must(dataset.OpenParts(t.Context(), folder, o))[0]
+	s := must(intake.OpenParts(t.Context(), folder, o))[0]
 	t.Cleanup(func() { s.Close() })
 	return s
 }

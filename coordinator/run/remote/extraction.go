@@ -21,6 +21,7 @@ import (
 	"pupil/internal/data/classname"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/imagefile"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/source"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
@@ -60,7 +61,7 @@ func (x *Extraction) Run(ctx context.Context, images string) (*api.Run, storage.
 	if InBucket(images) {
 		return x.packFirst(ctx, images)
 	}
-	s, err := dataset.OpenSource(ctx, images, source.Options{Labels: source.None})
+	s, err := intake.OpenSource(ctx, images, source.Options{Labels: source.None})
 	if err != nil {
 		return nil, nil, usage.Mark(err)
 	}

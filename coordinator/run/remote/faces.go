@@ -12,6 +12,7 @@ import (
 
 	"pupil/coordinator/plan"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/imagefile"
 	"pupil/internal/data/source"
 	"pupil/internal/job"
 	"pupil/internal/learn/facecrop"
@@ -121,7 +122,7 @@ func zipPhotos(ctx context.Context, round plan.FaceRound, path string) (images i
 	defer func() { err = errors.Join(err, archive.Close(), file.Close()) }()
 	for size := int64(0); images < min(len(round.Images), most) && size < round.Bytes; images++ {
 		data, err := round.Images[images].Read(ctx)
-		if errors.Is(err, source.ErrImage) {
+		if errors.Is(err, imagefile.ErrImage) {
 			continue
 		} else if err != nil {
 			return 0, err

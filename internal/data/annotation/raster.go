@@ -16,6 +16,7 @@ import (
 	"pupil/augment"
 	"pupil/augment/bmp"
 	"pupil/augment/tiff"
+	"pupil/internal/data/target"
 )
 
 // colour is red, green and blue.
@@ -73,7 +74,7 @@ func readRaster(ctx context.Context, f File) (*raster, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", f, err)
 	}
-	r.predicted = IsPredicted(data)
+	r.predicted = target.IsPredicted(data)
 	return r, nil
 }
 

@@ -12,6 +12,7 @@ import (
 	"pupil/internal/base/bounded"
 	"pupil/internal/base/charset"
 	"pupil/internal/data/labelfile"
+	"pupil/internal/data/spelling"
 	"pupil/internal/data/splitname"
 	"pupil/internal/data/target"
 )
@@ -204,7 +205,7 @@ func (t *boxTable) names(row []string) (image, split string) {
 var thousands = regexp.MustCompile(`^[1-9]\d{0,2},\d{3}$`)
 
 func (t *boxTable) read(row []string, d *drawing, where string) tableRow {
-	r := tableRow{drawing: d, where: where, class: strings.Clone(labelfile.ClassName(cell(row, t.class)))}
+	r := tableRow{drawing: d, where: where, class: strings.Clone(spelling.Cell(cell(row, t.class)))}
 	if r.crowd = slices.Contains([]string{"1", "1.0", "true"}, strings.ToLower(cell(row, t.crowd))); t.class < 0 {
 		r.class = object
 	}
@@ -216,7 +217,7 @@ func (t *boxTable) read(row []string, d *drawing, where string) tableRow {
 		fields = strings.FieldsFunc(fields[0], func(r rune) bool { return strings.ContainsRune("[](), ", r) })
 	}
 	switch at := slices.IndexFunc(fields, thousands.MatchString); {
-	case !slices.ContainsFunc(fields, func(field string) bool { return labelfile.ClassName(field) != "" }):
+	case !slices.ContainsFunc(fields, func(field string) bool { return spelling.Cell(field) != "" }):
 	case len(fields) != 4:
 		r.err = fmt.Errorf("its box has %d numbers, not 4; write a row for each box", len(fields))
 	case at >= 0:

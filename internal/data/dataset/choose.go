@@ -37,7 +37,7 @@ func (s *Source) Choose(skip, perClass int) ([]Image, error) {
 	if err := s.suffices(counts, skip, perClass); err != nil {
 		return nil, err
 	}
-	if !s.ordered {
+	if !s.Ordered {
 		depth := func(m placed) float64 { return (float64(m.place) + 0.5) / float64(sizes[m.group]) } // in its group, from 0 to 1
 		slices.SortStableFunc(chosen, func(a, b placed) int {
 			return cmp.Or(cmp.Compare(depth(a), depth(b)), cmp.Compare(a.group, b.group))

@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"pupil/internal/base/schema"
-	"pupil/internal/data/source"
+	"pupil/internal/data/imagefile"
 	"pupil/storage"
 )
 
@@ -18,7 +18,7 @@ var ErrChanged = errors.New("the images changed while they were packed")
 type Packing struct {
 	// Cut, if set, returns the parts of some images that are packed in their place, and the images that have none. It gets them at their full size, and
 	// calls done after each.
-	Cut func(ctx context.Context, images []Image, done func()) ([]Image, []source.Refusal, error)
+	Cut func(ctx context.Context, images []Image, done func()) ([]Image, []imagefile.Refusal, error)
 
 	to     storage.Bucket
 	source *Source
@@ -29,11 +29,11 @@ type Packing struct {
 
 // packedShard is stored after a shard, and lets Finish describe it without reading it.
 type packedShard struct {
-	Source     string           `json:"source"`
-	Shard      *ShardInfo       `json:"shard"` // nil: none of its images could be packed
-	Statistics statistics       `json:"statistics"`
-	Refused    []source.Refusal `json:"refused"`
-	Originals  []string         `json:"originals"`
+	Source     string              `json:"source"`
+	Shard      *ShardInfo          `json:"shard"` // nil: none of its images could be packed
+	Statistics statistics          `json:"statistics"`
+	Refused    []imagefile.Refusal `json:"refused"`
+	Originals  []string            `json:"originals"`
 }
 
 func packedShardKey(shard int) string { return fmt.Sprintf("packed/%05d.json", shard) }
@@ -111,7 +111,7 @@ func (p *Packing) read(ctx context.Context, shard int) (done packedShard, err er
 }
 
 // Finish writes the manifest of the shards from first up to end, and returns the images that they left out.
-func (p *Packing) Finish(ctx context.Context, first, end int) (refused []source.Refusal, err error) {
+func (p *Packing) Finish(ctx context.Context, first, end int) (refused []imagefile.Refusal, err error) {
 	w, err := p.writer()
 	if err != nil {
 		return nil, err
@@ -129,7 +129,7 @@ func (p *Packing) Finish(ctx context.Context, first, end int) (refused []source.
 		}
 	}
 	if w.manifest.Count == 0 && len(refused) > 0 {
-		return nil, fmt.Errorf("%w: no image in %s can be read; %s: %s", source.ErrImage, p.source.Place, refused[0].Origin, refused[0].Reason)
+		return nil, fmt.Errorf("%w: no image in %s can be read; %s: %s", imagefile.ErrImage, p.source.Place, refused[0].Origin, refused[0].Reason)
 	}
 	if err := storeOriginals(ctx, p.to, originals); err != nil {
 		return nil, err

@@ -13,6 +13,6 @@
 // [Order] is the other half: a pure function from (seed, epoch, step, lane) to the samples of that lane in that step,
 // the ledger by which each sample is used at most once in an epoch whoever runs the lanes.
 //
-// [OpenSource] makes a [Source] of what people have: folders, archives, tar files, tables of labels, and the files of MNIST and CIFAR.
-// Package internal/data/source finds them. [Source.Survey] looks at all images before somebody trains on them: how large they are, and which are there twice.
+// Package intake makes a [Source] of what people have.
+// [Source.Survey] looks at all images before somebody trains on them: how large they are, and which are there twice.
 package dataset

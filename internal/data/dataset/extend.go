@@ -13,16 +13,6 @@ import (
 	"pupil/storage"
 )
 
-// Source lists the dataset's images in their order. Each has its Sum as its Stamp.
-func (d *Dataset) Source(ctx context.Context) (*Source, error) {
-	found, err := d.list(ctx)
-	if err != nil {
-		return nil, err
-	}
-	found.Place = d.bucket.URL()
-	return packedSources{}.fromSource(found), nil
-}
-
 // reuse starts an empty Writer with those shards of a dataset whose entries are all among some images, and returns the other images.
 func (w *Writer) reuse(ctx context.Context, base *Dataset, images []Image) ([]Image, error) {
 	type key struct {

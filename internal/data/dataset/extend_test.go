@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/source"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/mem"
@@ -15,7 +16,7 @@ import (
 func TestImportOnBase(t *testing.T) {
 	ctx, first, second := t.Context(), mem.New(), mem.New()
 	images, labels := testfile.IDXFiles(t, 30)
-	s, err := dataset.OpenSource(ctx, images, source.Options{Labels: labels})
+	s, err := intake.OpenSource(ctx, images, source.Options{Labels: labels})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,52 +1,13 @@
 package dataset
 
 import (
-	"cmp"
 	"context"
-	"fmt"
-	"path"
 	"slices"
-	"strings"
 
-	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/framename"
 	"pupil/internal/data/grouping"
-	"pupil/internal/data/source"
-	"pupil/internal/data/video"
 )
-
-// FindGroups sets each image's Group. The rule is a column of a table, or a regular expression on the path below the place, whose first parentheses match
-// the group. The table is the file of Options.Labels, or lies among the images or beside their folder.
-func (p Parts) FindGroups(ctx context.Context, rule string, o source.Options) error {
-	if p[0].Groups == rule { // they are packed with theirs
-		return nil
-	}
-	paths, files := p.files()
-	groups, err := p[0].tables.Groups(ctx, paths, rule, o.Labels, o.Columns)
-	if err != nil {
-		return err
-	}
-	p.setGroups(rule, subset.Pick(groups, files))
-	return nil
-}
-
-// NoGroups is the rule that declines groups.
-const NoGroups = "none"
-
-// UseGroups gives the images their groups by a rule of FindGroups, or none with NoGroups, or with "" those of DetectGroups.
-func (p Parts) UseGroups(ctx context.Context, rule string, o source.Options, say func(string)) error {
-	switch rule {
-	case NoGroups:
-		p.Ungroup()
-	case "":
-		p.DetectGroups(ctx, o, say)
-	default:
-		if err := p.FindGroups(ctx, rule, o); err != nil {
-			return fmt.Errorf("--groups: %w", err)
-		}
-	}
-	return nil
-}
 
 // Ungroup takes their groups from the images.
 func (p Parts) Ungroup() {
@@ -55,72 +16,6 @@ func (p Parts) Ungroup() {
 			s.Images[i].Group = ""
 		}
 	}
-}
-
-// DetectGroups is FindGroups for a column or a part of the paths that plainly names patients, days or the like. It says what it has found, and returns the
-// rule, or "" if there is none. Packed images keep theirs.
-func (p Parts) DetectGroups(ctx context.Context, o source.Options, say func(string)) string {
-	if p[0].Groups != "" {
-		return p[0].Groups
-	}
-	paths, files := p.files()
-	for found, err := range p[0].tables.LikelyGroups(ctx, paths, o.Labels, o.Columns) {
-		if err != nil {
-			say(fmt.Sprintf("note: groups are not looked for in %v", err))
-			continue
-		}
-		if groups := subset.Pick(found.Groups, files); !p[0].labelledBy(found.Rule, groups) {
-			p.setGroups(found.Rule, groups)
-			named := slices.DeleteFunc(groups, func(group string) bool { return group == "" })
-			say(fmt.Sprintf("note: by %s, %s are in %d groups, each of which is either learned or held out (--groups none declines)",
-				found.Where, plural.Count(len(named), "image"), len(subset.Without(named, nil))))
-			return found.Rule
-		}
-	}
-	return ""
-}
-
-// labelledBy reports whether some groups, which begin with those of the source's images, are its labels or coarser than these. None could then be held out.
-func (s *Source) labelledBy(column string, groups []string) bool {
-	if strings.Contains(s.Layout, fmt.Sprintf("%.40q", column)) {
-		return true
-	}
-	single, classes := 0, 0
-	for _, members := range subset.ByClass(mapped(s.Images, func(m Image) int { return m.Label }), len(s.Classes)) {
-		if len(members) < 2 {
-			continue
-		}
-		if classes++; groups[members[0]] != "" && len(subset.Without(subset.Pick(groups, members), nil)) == 1 {
-			single++
-		}
-	}
-	return 2*single > classes
-}
-
-// setGroups gives the images of all parts their groups, in their order.
-func (p Parts) setGroups(rule string, groups []string) {
-	for _, s := range p {
-		for i := range s.Images {
-			s.Images[i].Group = groups[i]
-		}
-		s.Groups, groups = rule, groups[len(s.Images):]
-	}
-}
-
-// files returns the paths of the images' files, and the index of each image's. The frames of a clip share one.
-func (p Parts) files() (paths []string, of []int) {
-	for _, s := range p {
-		for _, m := range s.Images {
-			if m.path == "" && m.Label >= 0 {
-				m.path = path.Join(s.Classes[m.Label], m.Name)
-			}
-			if file := video.Clip(cmp.Or(m.path, m.Name)); len(paths) == 0 || paths[len(paths)-1] != file {
-				paths = append(paths, file)
-			}
-			of = append(of, len(paths)-1)
-		}
-	}
-	return paths, of
 }
 
 // Grouped reports whether any image has a Group.
@@ -173,7 +68,7 @@ func (s *Source) heldGroups(v *Survey, share float64) map[[32]byte]bool {
 	joined, first := subset.Partition(subset.All(len(s.Images))), map[[32]byte]int{}
 	grouping.Join(joined, func(i int) string { return s.Images[i].Group })
 	grouping.Join(joined, v.Sum)
-	for i, anchor := range video.Anchors(len(s.Images), s.nameAndLabel) {
+	for i, anchor := range framename.Anchors(len(s.Images), s.nameAndLabel) {
 		joined.Join(i, anchor)
 		first[v.sums[i]] = i
 	}

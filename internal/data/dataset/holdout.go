@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"pupil/internal/base/subset"
+	"pupil/internal/data/framename"
 	"pupil/internal/data/grouping"
-	"pupil/internal/data/video"
 )
 
 // Join keeps more images together in HoldOut, such as those of a series. Each group names its images by their Sum; unknown ones are ignored.
@@ -62,7 +62,7 @@ func (s *Source) HoldOut(v *Survey, share float64) (train, held *Source) {
 	train, held = s.part(), s.part()
 	train.Images = make([]Image, 0, len(s.Images))
 	train.Refused, train.Others, train.Notes = s.Refused, s.Others, s.Notes
-	anchors := video.Anchors(len(s.Images), s.nameAndLabel) // a frame that two clips share, such as a black one, must not divide either
+	anchors := framename.Anchors(len(s.Images), s.nameAndLabel) // a frame that two clips share, such as a black one, must not divide either
 	for i, m := range s.Images {
 		if out[v.sums[anchors[i]]] {
 			held.Images = append(held.Images, m)

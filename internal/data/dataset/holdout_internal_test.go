@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"image"
 	"image/color"
+	"maps"
 	"math"
 	"path/filepath"
 	"slices"
@@ -12,7 +13,6 @@ import (
 	"testing"
 
 	"pupil/internal/base/random"
-	"pupil/internal/data/source"
 	"pupil/internal/tools/testfile"
 )
 
@@ -44,14 +44,14 @@ func asJPEG(t *testing.T, m image.Image, quality int) []byte {
 
 func surveyed(t *testing.T, files map[string][]byte) (*Source, *Survey) {
 	t.Helper()
-	root := t.TempDir()
-	for name, data := range files {
-		path := filepath.Join(root, name)
-		testfile.Write(t, path, data)
-	}
-	s, err := OpenSource(context.Background(), root, source.Options{})
-	if err != nil {
-		t.Fatal(err)
+	s := &Source{}
+	for _, file := range slices.Sorted(maps.Keys(files)) {
+		class, name, _ := strings.Cut(file, "/")
+		if !slices.Contains(s.Classes, class) {
+			s.Classes = append(s.Classes, class)
+		}
+		read := func(context.Context) ([]byte, error) { return files[file], nil }
+		s.Images = append(s.Images, Image{Name: name, Label: len(s.Classes) - 1, Origin: file, read: read})
 	}
 	v, err := s.Survey(context.Background(), nil)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"pupil/internal/base/system"
-	"pupil/internal/data/source"
+	"pupil/internal/data/imagefile"
 	"pupil/storage"
 )
 
@@ -39,7 +39,7 @@ func (o ImportOptions) validate() error {
 // is called again, unless the source or the options have changed; then it begins afresh.
 //
 // Every image is decoded as training will decode it. One that cannot be gives ErrImage, or is left out with KeepGoing.
-func Import(ctx context.Context, dst storage.Bucket, s *Source, o ImportOptions) (Manifest, []source.Refusal, error) {
+func Import(ctx context.Context, dst storage.Bucket, s *Source, o ImportOptions) (Manifest, []imagefile.Refusal, error) {
 	m, refused, err := pack(ctx, dst, s, o)
 	if err != nil {
 		return Manifest{}, refused, fmt.Errorf("import %s: %w", s.Place, err)
@@ -47,12 +47,12 @@ func Import(ctx context.Context, dst storage.Bucket, s *Source, o ImportOptions)
 	return m, refused, nil
 }
 
-func pack(ctx context.Context, dst storage.Bucket, s *Source, o ImportOptions) (Manifest, []source.Refusal, error) {
+func pack(ctx context.Context, dst storage.Bucket, s *Source, o ImportOptions) (Manifest, []imagefile.Refusal, error) {
 	if err := o.validate(); err != nil {
 		return Manifest{}, nil, err
 	}
 	if len(s.Refused) > 0 && !o.KeepGoing {
-		return Manifest{}, s.Refused, fmt.Errorf("%w %s: %s", source.ErrImage, s.Refused[0].Origin, s.Refused[0].Reason)
+		return Manifest{}, s.Refused, fmt.Errorf("%w %s: %s", imagefile.ErrImage, s.Refused[0].Origin, s.Refused[0].Reason)
 	}
 	images, err := s.Choose(o.Skip, o.PerClass)
 	if err != nil {
@@ -78,8 +78,8 @@ func pack(ctx context.Context, dst storage.Bucket, s *Source, o ImportOptions) (
 	if err := fill(ctx, w, j, images, o); err != nil {
 		return Manifest{}, j.refused, err
 	}
-	if s.packed != nil && len(images) == s.packed.Count() {
-		if err := s.packed.copyRecords(ctx, dst); err != nil {
+	if s.Packed != nil && len(images) == s.Packed.Count() {
+		if err := s.Packed.copyRecords(ctx, dst); err != nil {
 			return Manifest{}, j.refused, err
 		}
 	}
@@ -92,7 +92,7 @@ func pack(ctx context.Context, dst storage.Bucket, s *Source, o ImportOptions) (
 	if err := w.Close(ctx); err != nil {
 		return Manifest{}, j.refused, err
 	}
-	return w.Manifest(), append(append([]source.Refusal(nil), s.Refused...), j.refused...), j.remove(ctx)
+	return w.Manifest(), append(append([]imagefile.Refusal(nil), s.Refused...), j.refused...), j.remove(ctx)
 }
 
 // prepared is an image that was read and decoded, or the error of that.
@@ -156,7 +156,7 @@ func prepare(ctx context.Context, m Image) (p prepared) {
 	if c := m.counted; c != nil && c.checksum == crc32.ChecksumIEEE(p.data) {
 		p.stats = c.statistics
 	} else if err := p.stats.addEncoded(p.data); err != nil {
-		p.err = fmt.Errorf("%w: %w", source.ErrImage, err)
+		p.err = fmt.Errorf("%w: %w", imagefile.ErrImage, err)
 	}
 	return p
 }
@@ -168,12 +168,12 @@ func (j *journal) add(ctx context.Context, w *Writer, m Image, p prepared, keepG
 	if err == nil {
 		err = w.add(ctx, m, p.data, p.stats, func() error { return j.write(ctx, w) })
 	}
-	if err == nil || !errors.Is(err, source.ErrImage) {
+	if err == nil || !errors.Is(err, imagefile.ErrImage) {
 		return err
 	}
 	if !keepGoing {
 		return fmt.Errorf("%s: %w", m.Origin, err)
 	}
-	j.refused = append(j.refused, source.Refusal{Origin: m.Origin, Reason: err.Error()})
+	j.refused = append(j.refused, imagefile.Refusal{Origin: m.Origin, Reason: err.Error()})
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/source"
 	"pupil/internal/tools/testfile"
 	"pupil/storage"
@@ -20,7 +21,7 @@ import (
 )
 
 func importFolder(ctx context.Context, b storage.Bucket, root string, o dataset.ImportOptions) (dataset.Manifest, error) {
-	s, err := dataset.OpenSource(ctx, root, source.Options{})
+	s, err := intake.OpenSource(ctx, root, source.Options{})
 	if err != nil {
 		return dataset.Manifest{}, err
 	}
@@ -115,7 +116,7 @@ func TestImportAfterSurvey(t *testing.T) {
 	var sources [2]*dataset.Source
 	for i := range sources {
 		var err error
-		if sources[i], err = dataset.OpenSource(t.Context(), root, source.Options{}); err != nil {
+		if sources[i], err = intake.OpenSource(t.Context(), root, source.Options{}); err != nil {
 			t.Fatal(err)
 		}
 	}

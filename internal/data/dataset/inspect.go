@@ -12,7 +12,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/base/system"
-	"pupil/internal/data/source"
+	"pupil/internal/data/census"
 	"pupil/internal/data/target"
 )
 
@@ -174,9 +174,9 @@ func (d *Dataset) summary(found []*finding) *Summary {
 		}
 	}
 	if m := d.manifest; !target.KindOf(m.Task).ByClass {
-		s.Targets = source.TargetCensus(m.Task, m.Classes, targets)
+		s.Targets = census.Targets(m.Task, m.Classes, targets)
 		if target.KindOf(m.Task).MultiLabel {
-			s.Labels, _, _ = source.CountTags(m.Classes, targets)
+			s.Labels, _, _ = census.CountTags(m.Classes, targets)
 		}
 	}
 	for i, n := range sides {

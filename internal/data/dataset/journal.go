@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"regexp"
 
-	"pupil/internal/data/source"
+	"pupil/internal/data/imagefile"
 	"pupil/storage"
 )
 
@@ -21,7 +21,7 @@ type journal struct {
 	bucket  storage.Bucket
 	source  string // fingerprint of images and options
 	next    int    // images that were packed or refused
-	refused []source.Refusal
+	refused []imagefile.Refusal
 	stored  int // of refused, how many the pages written so far hold
 }
 
@@ -37,11 +37,11 @@ func fingerprint(classes []string, images []Image, shardSize int) string {
 
 // page is what the journal stores with a shard.
 type page struct {
-	Source     string           `json:"source"`
-	Next       int              `json:"next"`
-	Shard      ShardInfo        `json:"shard"`
-	Statistics statistics       `json:"statistics"` // of this shard and all before it
-	Refused    []source.Refusal `json:"refused"`    // since the shard before
+	Source     string              `json:"source"`
+	Next       int                 `json:"next"`
+	Shard      ShardInfo           `json:"shard"`
+	Statistics statistics          `json:"statistics"` // of this shard and all before it
+	Refused    []imagefile.Refusal `json:"refused"`    // since the shard before
 }
 
 func pageKey(shard int) string { return fmt.Sprintf("%s%05d.json", journalFolder, shard) }

@@ -10,6 +10,7 @@ import (
 
 	"pupil/internal/base/random"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/source"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/mem"
@@ -32,7 +33,7 @@ func TestManyFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	s, err := dataset.OpenSource(t.Context(), root, source.Options{})
+	s, err := intake.OpenSource(t.Context(), root, source.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

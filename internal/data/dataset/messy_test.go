@@ -15,6 +15,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/source"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
@@ -99,7 +100,7 @@ func TestMessyFolder(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	s, err := dataset.OpenSource(t.Context(), root, source.Options{})
+	s, err := intake.OpenSource(t.Context(), root, source.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

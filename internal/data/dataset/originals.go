@@ -8,7 +8,7 @@ import (
 	"maps"
 	"slices"
 
-	"pupil/internal/data/source"
+	"pupil/internal/data/imagefile"
 	"pupil/storage"
 )
 
@@ -47,7 +47,7 @@ func writeOriginals(ctx context.Context, dst storage.Bucket, images []Image, bas
 func originalsOf(ctx context.Context, images []Image) (sums []string, err error) {
 	for _, m := range images {
 		sum, err := m.Original(ctx) // reads an image that an import before this one has packed
-		if err != nil && !errors.Is(err, source.ErrImage) {
+		if err != nil && !errors.Is(err, imagefile.ErrImage) {
 			return nil, err
 		}
 		if sum != "" {

@@ -1,26 +1,17 @@
 package dataset
 
 import (
-	"context"
 	"errors"
 	"slices"
 
 	"pupil/internal/base/plain"
-	"pupil/internal/data/source"
+	"pupil/internal/data/census"
 	"pupil/internal/data/target"
 )
 
 // Parts are the splits of a place, in the order train, val, test; a place without splits is one part. The first has the notes and other
 // files that concern the whole place.
 type Parts []*Source
-
-// OpenParts finds the splits and classes at a path or URL, as `pupil init` does. The parts must be closed, all at once.
-func OpenParts(ctx context.Context, place string, o source.Options) (Parts, error) {
-	packed := packedSources{}
-	o.Packed = packed.open
-	found, err := source.OpenParts(ctx, place, o)
-	return mapped(found, packed.fromSource), err
-}
 
 // Close closes all parts.
 func (p Parts) Close() (err error) {
@@ -56,7 +47,7 @@ func (p Parts) Describe() []string {
 // Census says how many images each class has: the first and the last few of many. For other tasks it summarises the targets.
 func (s *Source) Census() string {
 	if !target.KindOf(s.Task).ByClass {
-		return source.TargetCensus(s.Task, s.Classes, mapped(s.Images, func(m Image) string { return m.Target }))
+		return census.Targets(s.Task, s.Classes, mapped(s.Images, func(m Image) string { return m.Target }))
 	}
 	counts := make([]int, len(s.Classes)+1)
 	for _, m := range s.Images {
@@ -64,5 +55,5 @@ func (s *Source) Census() string {
 			counts[m.Label+1]++
 		}
 	}
-	return source.Census(s.Classes, counts[1:], counts[0])
+	return census.Classes(s.Classes, counts[1:], counts[0])
 }

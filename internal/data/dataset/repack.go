@@ -5,36 +5,22 @@ import (
 	"errors"
 	"strings"
 
-	"pupil/internal/data/labelfile"
-	"pupil/internal/data/source"
+	"pupil/internal/data/spelling"
 	"pupil/storage"
 )
 
-// packedSources are the sources that were made of packed datasets.
-type packedSources map[*source.Source]*Dataset
-
-// open is source.Options.Packed.
-func (p packedSources) open(ctx context.Context, b storage.Bucket) (*source.Source, error) {
-	d, err := Open(ctx, b)
-	if err != nil {
-		return nil, err
-	}
-	s, err := d.list(ctx)
-	p[s] = d
-	return s, err
-}
-
-func (d *Dataset) list(ctx context.Context) (*source.Source, error) {
-	s := &source.Source{Task: d.manifest.Task, Classes: d.Manifest().Classes, Groups: d.manifest.Groups}
+// Source lists the dataset's images in their order. Each has its Sum as its Stamp.
+func (d *Dataset) Source(ctx context.Context) (*Source, error) {
+	s := &Source{Place: d.bucket.URL(), Task: d.manifest.Task, Classes: d.Manifest().Classes, Groups: d.manifest.Groups}
 	folder := strings.TrimSuffix(d.bucket.URL(), "/") + "/"
 	return s, d.each(ctx, func(e entry) {
 		number, name := len(s.Images), e.Name
 		if e.Label >= 0 {
 			name = strings.TrimPrefix(name, s.Classes[e.Label]+"/")
 		}
-		s.Images = append(s.Images, source.Image{
-			Name: name, Label: e.Label, Target: string(e.Target), Origin: folder + e.Name, Stamp: e.Sum, Group: labelfile.GroupName(e.Group),
-			Read: func(ctx context.Context) ([]byte, error) {
+		s.Images = append(s.Images, Image{
+			Name: name, Label: e.Label, Target: string(e.Target), Origin: folder + e.Name, Stamp: e.Sum, Group: spelling.Group(e.Group),
+			read: func(ctx context.Context) ([]byte, error) {
 				_, data, err := d.Sample(ctx, number)
 				return data, err
 			},

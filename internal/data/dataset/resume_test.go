@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/imagefile"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/source"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
@@ -32,11 +34,11 @@ func TestImportResumes(t *testing.T) {
 		testfile.Write(t, filepath.Join(root, []string{"a", "b"}[i%2], fmt.Sprintf("%d.png", i)), grey(t, i+1, uint8(i)))
 	}
 	testfile.Write(t, filepath.Join(root, "a", "broken.png"), []byte("broken"))
-	s, err := dataset.OpenSource(t.Context(), root, source.Options{})
+	s, err := intake.OpenSource(t.Context(), root, source.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := dataset.Import(t.Context(), mem.New(), s, dataset.ImportOptions{}); !errors.Is(err, source.ErrImage) || !strings.Contains(err.Error(), "broken.png") {
+	if _, _, err := dataset.Import(t.Context(), mem.New(), s, dataset.ImportOptions{}); !errors.Is(err, imagefile.ErrImage) || !strings.Contains(err.Error(), "broken.png") {
 		t.Errorf("a broken image: %v, want an error that names it", err)
 	}
 	o := dataset.ImportOptions{ShardSize: 3, KeepGoing: true}
@@ -86,7 +88,7 @@ func TestImportOfAnotherSourceBeginsAnew(t *testing.T) {
 	for i := range 9 {
 		testfile.Write(t, filepath.Join(root, fmt.Sprintf("%d.png", i)), grey(t, i+1, uint8(i)))
 	}
-	s, err := dataset.OpenSource(t.Context(), root, source.Options{})
+	s, err := intake.OpenSource(t.Context(), root, source.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

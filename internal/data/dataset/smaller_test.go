@@ -10,6 +10,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/source"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/mem"
@@ -25,7 +26,7 @@ func TestSmaller(t *testing.T) {
 	testfile.Write(t, filepath.Join(root, "1.jpg"), large.Bytes())
 	stamps := map[string]bool{}
 	for side, want := range map[int]int{0: 400, 100: 100, 390: 400} {
-		s, err := dataset.OpenSource(t.Context(), root, source.Options{})
+		s, err := intake.OpenSource(t.Context(), root, source.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

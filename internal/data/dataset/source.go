@@ -11,37 +11,41 @@ import (
 
 	"pupil/internal/data/classname"
 	"pupil/internal/data/duplicate"
-	"pupil/internal/data/source"
+	"pupil/internal/data/imagefile"
 )
 
-// Source is a list of images with their classes, which Import packs. OpenSource makes one.
+// Source is a list of images with their classes, which Import packs. Package intake makes one.
 type Source struct {
-	Place   string           // for people
-	Split   string           // of one of the Parts: splitname.Train, Validation or Test; "" where there are no splits
-	Layout  string           // how the classes were found, for people
-	Task    string           // see Manifest.Task
-	Classes []string         // names by label; empty when the images have no labels
-	Images  []Image          // in an order that is a function of the source's content
-	Refused []source.Refusal // what looks like an image and cannot be one: links that lead nowhere, and such
-	Others  map[string]int   // how many files are no images, by their ending in lower case; see Unread
-	Notes   []string         // what people may want to look into: classes whose names look the same, and such
-	Groups  string           // see Manifest.Groups
+	Place   string              // for people
+	Split   string              // of one of the Parts: splitname.Train, Validation or Test; "" where there are no splits
+	Layout  string              // how the classes were found, for people
+	Task    string              // see Manifest.Task
+	Classes []string            // names by label; empty when the images have no labels
+	Images  []Image             // in an order that is a function of the source's content
+	Refused []imagefile.Refusal // what looks like an image and cannot be one: links that lead nowhere, and such
+	Others  map[string]int      // how many files are no images, by their ending in lower case; see source.Unread
+	Notes   []string            // what people may want to look into: classes whose names look the same, and such
+	Groups  string              // see Manifest.Groups
 
 	Aliases []classname.Alias // the classes of a model that some labels stand for, if their file says so
 
-	tables    source.Tables
-	ordered   bool        // the images stay in their order; else the classes are mixed evenly
-	temporary []io.Closer // files with what was unpacked, or made smaller
-	packed    *Dataset    // that the images are from; else nil
+	Ordered bool      // the images stay in their order; else the classes are mixed evenly
+	Packed  *Dataset  // that the images are from; else nil
+	Found   io.Closer // what they were found in, which is closed with the source; may be nil
+
+	temporary []io.Closer // files with what was made smaller
 }
 
 // Close removes what was unpacked to read the images. No image can be read after it.
 func (s *Source) Close() error {
 	var errs []error
+	if s.Found != nil {
+		errs = append(errs, s.Found.Close())
+	}
 	for _, c := range s.temporary {
 		errs = append(errs, c.Close())
 	}
-	s.temporary = nil
+	s.Found, s.temporary = nil, nil
 	return errors.Join(errs...)
 }
 
@@ -51,20 +55,23 @@ type Image struct {
 	Label  int    // -1 for none
 	Target string // see Sample.Target
 	Origin string // where it lies, for people
+	Path   string // of its file below the place; "": it is none
 	Stamp  string // changes when the content does
 	Group  string // see Sample.Group
 
 	Predicted bool // its label is a model's answer, which nobody is known to have checked
 
-	path      string // of its file below the place; "": it is none
 	read      func(ctx context.Context) ([]byte, error)
 	original  *original            // of an image that may be packed smaller; else nil
 	counted   *countedFile         // nil: Import must decode the image
 	signature *duplicate.Signature // nil: it has not been surveyed
 }
 
-// Read returns the encoded image. An ErrImage is about this one alone.
+// Read returns the encoded image. An imagefile.ErrImage is about this one alone.
 func (m Image) Read(ctx context.Context) ([]byte, error) { return m.read(ctx) }
+
+// Reader returns Read as a function that does not keep the image in memory.
+func (m Image) Reader() func(context.Context) ([]byte, error) { return m.read }
 
 // WithContent returns the image with other bytes, such as those of a part of it.
 func (m Image) WithContent(read func(context.Context) ([]byte, error)) Image {
@@ -83,30 +90,6 @@ func Key(sum string) uint64 {
 
 func firstDigits(sum [32]byte) string { return hex.EncodeToString(sum[:8]) }
 
-// OpenSource finds out what is at a path or URL: a folder of images or a zip archive of one, tar files (one, or a folder of them), or files of
-// a set such as MNIST, of which the images are named.
-func OpenSource(ctx context.Context, place string, o source.Options) (*Source, error) {
-	packed := packedSources{}
-	o.Packed = packed.open
-	found, err := source.Open(ctx, place, o)
-	if err != nil {
-		return nil, err
-	}
-	return packed.fromSource(found), nil
-}
-
-func (p packedSources) fromSource(found *source.Source) *Source {
-	images := mapped(found.Images, func(m source.Image) Image {
-		return Image{Name: m.Name, Label: m.Label, Target: m.Target, Origin: m.Origin, Stamp: m.Stamp, Group: m.Group, Predicted: m.Predicted, path: m.Path(), read: m.Read}
-	})
-	found.Images = nil // found stays in memory until it is closed
-	return &Source{
-		Place: found.Place, Classes: found.Classes, Images: images, Refused: found.Refused, Others: found.Others, Notes: found.Notes,
-		Task: found.Task, Split: found.Split, Layout: found.Layout, ordered: found.Ordered, temporary: []io.Closer{found}, packed: p[found],
-		Groups: found.Groups, tables: found.Tables, Aliases: found.Aliases,
-	}
-}
-
 // mapped converts each element of a slice.
 func mapped[A, B any](in []A, convert func(A) B) []B {
 	out := slices.Grow([]B(nil), len(in))
@@ -115,6 +98,3 @@ func mapped[A, B any](in []A, convert func(A) B) []B {
 	}
 	return out
 }
-
-// Unread lists the files that are not images: a line with their endings, and one for each kind of which something is to be done.
-func (s *Source) Unread() []string { return source.Unread(s.Others) }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/source"
 	"pupil/internal/data/splitname"
 	"pupil/internal/tools/testfile"
@@ -17,7 +18,7 @@ import (
 
 func open(t testing.TB, place string) *dataset.Source {
 	t.Helper()
-	s, err := dataset.OpenSource(t.Context(), place, source.Options{})
+	s, err := intake.OpenSource(t.Context(), place, source.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,7 +54,7 @@ type choice struct {
 }
 
 func choose(ctx context.Context, place string, c choice) ([]string, error) {
-	s, err := dataset.OpenSource(ctx, place, source.Options{Labels: c.labels, Classes: c.classes})
+	s, err := intake.OpenSource(ctx, place, source.Options{Labels: c.labels, Classes: c.classes})
 	if err != nil {
 		return nil, err
 	}

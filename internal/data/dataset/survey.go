@@ -17,9 +17,9 @@ import (
 	"pupil/augment"
 	"pupil/internal/base/system"
 	"pupil/internal/data/duplicate"
-	"pupil/internal/data/source"
+	"pupil/internal/data/framename"
+	"pupil/internal/data/imagefile"
 	"pupil/internal/data/target"
-	"pupil/internal/data/video"
 )
 
 // Survey is what the images of a source are like, before they are packed.
@@ -95,16 +95,16 @@ func (s *Source) survey(ctx context.Context, progress func(done, total int), sid
 		}
 		group.Go(func() error {
 			data, err := m.read(within)
-			seen := sight{data: data, taken: m.taken(data), unread: source.Reason(err)}
+			seen := sight{data: data, taken: m.taken(data), unread: imagefile.Reason(err)}
 			switch {
 			case err == nil:
 				v.sums[i] = sha256.Sum256(data)
 				var width, height int
 				_, width, height, err = augment.Describe(data)
-				if sides[i], seen.unread = min(width, height), source.Reason(err); err == nil {
+				if sides[i], seen.unread = min(width, height), imagefile.Reason(err); err == nil {
 					seen.grey, seen.undecoded = v.decode(i, &s.Images[i], data, side)
 				}
-			case !errors.Is(err, source.ErrImage):
+			case !errors.Is(err, imagefile.ErrImage):
 				return fmt.Errorf("inspect %s: %w", m.Origin, err)
 			}
 			visit(i, seen)
@@ -125,7 +125,7 @@ func (s *Source) survey(ctx context.Context, progress func(done, total int), sid
 	}
 	sides = slices.DeleteFunc(sides, func(side int) bool { return side == 0 })
 	if len(sides) == 0 {
-		err := fmt.Errorf("%w: no image in %s can be read", source.ErrImage, s.Place)
+		err := fmt.Errorf("%w: no image in %s can be read", imagefile.ErrImage, s.Place)
 		if first != nil {
 			err = fmt.Errorf("%w; %s: %w", err, s.Images[0].Name, first)
 		}
@@ -136,7 +136,7 @@ func (s *Source) survey(ctx context.Context, progress func(done, total int), sid
 	v.stratified = !target.KindOf(s.Task).ByClass
 	v.findTwins(s.Images)
 	v.findCopies(s)
-	v.Join(mapped(video.Clips(len(s.Images), s.nameAndLabel), func(frames []int) []string { return mapped(frames, v.Sum) }))
+	v.Join(mapped(framename.Clips(len(s.Images), s.nameAndLabel), func(frames []int) []string { return mapped(frames, v.Sum) }))
 	return v, nil
 }
 
@@ -215,5 +215,5 @@ func (s *Source) nameAndLabel(i int) (string, int) { return s.Images[i].Name, s.
 
 // part is the source without its images.
 func (s *Source) part() *Source {
-	return &Source{Place: s.Place, Task: s.Task, Classes: s.Classes, Groups: s.Groups, ordered: s.ordered}
+	return &Source{Place: s.Place, Task: s.Task, Classes: s.Classes, Groups: s.Groups, Ordered: s.Ordered}
 }

@@ -13,7 +13,7 @@ import (
 
 	"pupil/internal/base/plural"
 	"pupil/internal/base/schema"
-	"pupil/internal/data/source"
+	"pupil/internal/data/imagefile"
 	"pupil/storage"
 )
 
@@ -87,7 +87,7 @@ func (w *Writer) AddSample(ctx context.Context, sample Sample, encoded []byte) e
 	}
 	var s statistics
 	if err := s.addEncoded(encoded); err != nil {
-		return fmt.Errorf("%w %s: %w", source.ErrImage, sample.Name, err)
+		return fmt.Errorf("%w %s: %w", imagefile.ErrImage, sample.Name, err)
 	}
 	return w.add(ctx, Image{Name: sample.Name, Label: sample.Label, Target: sample.Target, Group: sample.Group}, encoded, s, func() error { return nil })
 }
@@ -102,7 +102,7 @@ func (w *Writer) add(ctx context.Context, m Image, encoded []byte, s statistics,
 		err = w.checkTarget(m.Target)
 	}
 	if err != nil {
-		return fmt.Errorf("%w %s: %w", source.ErrImage, m.Name, err)
+		return fmt.Errorf("%w %s: %w", imagefile.ErrImage, m.Name, err)
 	}
 	if w.err = w.append(entry, m, encoded); w.err != nil {
 		return w.err

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"pupil/internal/data/dataset"
-	"pupil/internal/data/source"
+	"pupil/internal/data/imagefile"
 	"pupil/internal/tools/testbucket"
 	"pupil/storage"
 	"pupil/storage/mem"
@@ -167,7 +167,7 @@ func TestAddRefuses(t *testing.T) {
 				continue
 			}
 			err := w.Add(t.Context(), tt.name, tt.label, tt.data)
-			if !errors.Is(err, source.ErrImage) || !strings.Contains(err.Error(), tt.want) ||
+			if !errors.Is(err, imagefile.ErrImage) || !strings.Contains(err.Error(), tt.want) ||
 				!strings.Contains(err.Error(), tt.name) {
 				t.Errorf("Add(%q, %d, %d bytes) = %v, want ErrImage with %q", tt.name, tt.label, len(tt.data), err, tt.want)
 			}

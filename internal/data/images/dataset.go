@@ -5,43 +5,39 @@ import (
 	"iter"
 
 	"pupil/internal/data/dataset"
-	"pupil/storage"
 )
 
 // FromDataset is the images of a packed dataset; with a limit above 0 so many, from all classes
 // (see dataset.SpreadLabels).
 func FromDataset(d *dataset.Dataset, limit int) *Set {
 	s := &Set{}
-	s.add(datasetPart("dataset", d, limit))
+	s.Add(datasetPart("dataset", d, limit))
 	return s
 }
 
 // FromNumbers is some images of a packed dataset, in the given order.
 func FromNumbers(d *dataset.Dataset, numbers []int) *Set {
 	s := &Set{}
-	s.add(chosenPart("dataset", d, len(numbers), func(context.Context) ([]int, error) { return numbers, nil }))
+	s.Add(chosenPart("dataset", d, len(numbers), func(context.Context) ([]int, error) { return numbers, nil }))
 	return s
 }
 
-func openDataset(ctx context.Context, name string, b storage.Bucket) (part, error) {
-	d, err := dataset.Open(ctx, b)
-	if err != nil {
-		return part{}, err
-	}
+// PartOf is all images of a packed dataset.
+func PartOf(name string, d *dataset.Dataset) Part {
 	p := datasetPart(name, d, 0)
-	p.labels = d.Labels
-	return p, nil
+	p.Labels = d.Labels
+	return p
 }
 
-func datasetPart(name string, d *dataset.Dataset, limit int) part {
+func datasetPart(name string, d *dataset.Dataset, limit int) Part {
 	if limit == 0 || limit > d.Count() {
 		limit = d.Count()
 	}
 	return chosenPart(name, d, limit, func(ctx context.Context) ([]int, error) { return d.Spread(ctx, limit) })
 }
 
-func chosenPart(name string, d *dataset.Dataset, count int, choose func(context.Context) ([]int, error)) part {
-	return part{name: name, classes: d.Manifest().Classes, task: d.Manifest().Task, count: count, all: func(ctx context.Context) iter.Seq2[Item, error] {
+func chosenPart(name string, d *dataset.Dataset, count int, choose func(context.Context) ([]int, error)) Part {
+	return Part{Name: name, Classes: d.Manifest().Classes, Task: d.Manifest().Task, Count: count, All: func(ctx context.Context) iter.Seq2[Item, error] {
 		return func(yield func(Item, error) bool) {
 			chosen, err := choose(ctx)
 			if err != nil {

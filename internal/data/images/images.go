@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"iter"
 	"slices"
 
@@ -13,7 +12,7 @@ import (
 	"pupil/internal/data/classname"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/heif"
-	"pupil/internal/data/source"
+	"pupil/internal/data/spelling"
 )
 
 // ErrNone says that there are no images where the user looks for some. Test for it with errors.Is.
@@ -30,13 +29,14 @@ type Item struct {
 
 	Decoding augment.Decoding // that of the packed dataset in which it lies
 
-	read func(ctx context.Context) ([]byte, error)
+	// Load returns the bytes as they are stored. Callers use Read.
+	Load func(ctx context.Context) ([]byte, error)
 }
 
 // Read returns the encoded bytes, which the caller must not change: of a HEIC or AVIF those of a JPEG or PNG. It may be called from any
 // goroutine. bounded.ErrTooLarge, bounded.ErrHead and heif.ErrImage are about this image alone.
 func (i Item) Read(ctx context.Context) ([]byte, error) {
-	data, err := i.read(ctx)
+	data, err := i.Load(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ func (i Item) Read(ctx context.Context) ([]byte, error) {
 
 // Of is an image that is in memory.
 func Of(name string, label int, data []byte) Item {
-	return Item{Name: name, Label: label, read: func(context.Context) ([]byte, error) { return data, nil }}
+	return Item{Name: name, Label: label, Load: func(context.Context) ([]byte, error) { return data, nil }}
 }
 
 // Set is a list of images.
@@ -54,76 +54,56 @@ type Set struct {
 	Task    string   // of the images' targets; "": they have classes, or no labels
 	Count   int      // images; -1: not known before all are read
 
-	// Others are how many files among the images are none, by their ending in lower case: see dataset.Unread.
+	// Others are how many files among the images are none, by their ending in lower case: see source.Unread.
 	Others map[string]int
 
-	parts  []part
-	opened dataset.Parts // by OpenLabelled
+	Opened dataset.Parts // in which the images were found; they are closed with the set
+
+	parts []Part
 }
 
-// part are the images of one argument. Its labels are indices of its own classes.
-type part struct {
-	name    string
-	folder  string // that the images are in, if it is one folder; "": there is none
-	classes []string
-	task    string
-	count   int            // -1: not known
-	others  map[string]int // files among the images that are none, by ending
-	all     func(ctx context.Context) iter.Seq2[Item, error]
-	labels  func(ctx context.Context) ([]int, error) // of a whole dataset, where all would read its images; else nil
+// Stdin is the Name of the Part on standard input.
+const Stdin = "standard input"
+
+// Part are the images of one argument. Its labels are indices of its own classes.
+type Part struct {
+	Name    string
+	Folder  string // that the images are in, if it is one folder; "": there is none
+	Classes []string
+	Task    string
+	Count   int            // -1: not known
+	Others  map[string]int // files among the images that are none, by ending
+	All     func(ctx context.Context) iter.Seq2[Item, error]
+	Labels  func(ctx context.Context) ([]int, error) // of a whole dataset, where All would read its images; else nil
 }
 
-// Open finds the images of arguments: "-" is standard input. What is not there, and an argument without images, is an
-// error. Only listings are read, but for standard input.
-func Open(ctx context.Context, args []string, stdin io.Reader) (*Set, error) {
-	return openEach(args, func(arg string) (part, error) { return open(ctx, arg, stdin) })
-}
-
-func openEach(args []string, open func(arg string) (part, error)) (*Set, error) {
-	if i := slices.Index(args, "-"); i >= 0 && slices.Contains(args[i+1:], "-") {
-		return nil, errors.New("standard input (-) is given twice")
-	}
-	s := &Set{}
-	for _, arg := range expandContainers(args) {
-		p, err := open(arg)
-		if err != nil {
-			return nil, err
-		}
-		s.add(p)
-	}
-	if len(s.parts) == 0 {
-		return nil, fmt.Errorf("%w: the arguments match none", ErrNone)
-	}
-	return s, nil
-}
-
-// add appends a part; a class that several parts have is one class.
-func (s *Set) add(p part) {
-	known := make(map[string]int, len(s.Classes)+len(p.classes))
+// Add appends a part; a class that several parts have is one class.
+func (s *Set) Add(p Part) {
+	known := make(map[string]int, len(s.Classes)+len(p.Classes))
 	for i, c := range s.Classes {
-		known[source.ClassName(c)] = i
+		known[spelling.Class(c)] = i
 	}
-	labels := make([]int, len(p.classes))
-	for i, c := range p.classes {
-		label, ok := known[source.ClassName(c)]
+	labels := make([]int, len(p.Classes))
+	for i, c := range p.Classes {
+		label, ok := known[spelling.Class(c)]
 		if !ok {
 			label = len(s.Classes)
-			known[source.ClassName(c)], s.Classes = label, append(s.Classes, c)
+			known[spelling.Class(c)], s.Classes = label, append(s.Classes, c)
 		}
 		labels[i] = label
 	}
-	p.all = relabelled(p.all, labels)
-	for ending, n := range p.others {
+	p.All = relabelled(p.All, labels)
+	for ending, n := range p.Others {
 		if s.Others == nil {
 			s.Others = map[string]int{}
 		}
 		s.Others[ending] += n
 	}
-	s.parts, s.Task = append(s.parts, p), cmp.Or(s.Task, p.task)
-	if p.count < 0 || s.Count < 0 {
+	s.parts, s.Task = append(s.parts, p), cmp.Or(s.Task, p.Task)
+	if p.Count < 0 || s.Count < 0 {
 		s.Count = -1
 	} else {
-		s.Count += p.count
+		s.Count += p.Count
 	}
 }
 
@@ -147,11 +127,11 @@ func relabelled(all func(context.Context) iter.Seq2[Item, error], labels []int) 
 func Match(classes, among []string) []int {
 	places := make(map[string]int, len(among))
 	for i, c := range among {
-		places[source.ClassName(c)] = i
+		places[spelling.Class(c)] = i
 	}
 	found := make([]int, len(classes))
 	for i, c := range classes {
-		if at, ok := places[source.ClassName(c)]; ok {
+		if at, ok := places[spelling.Class(c)]; ok {
 			found[i] = at
 		} else {
 			found[i] = -1
@@ -165,36 +145,36 @@ func (s *Set) As(classes []string) *Set {
 	labels := Match(s.Classes, classes)
 	other := &Set{Classes: classes, Task: s.Task, Count: s.Count, Others: s.Others, parts: slices.Clone(s.parts)}
 	for i := range other.parts {
-		other.parts[i].all = relabelled(other.parts[i].all, labels)
+		other.parts[i].All = relabelled(other.parts[i].All, labels)
 	}
 	return other
 }
 
 // decided reports whether the images of a part that have no label are meant to have none: it has classes, or is a folder named unlabelled among others.
-func (s *Set) decided(p part) bool {
-	return len(p.classes) > 0 || len(s.parts) > 1 && classname.Unlabelled(p.folder)
+func (s *Set) decided(p Part) bool {
+	return len(p.Classes) > 0 || len(s.parts) > 1 && classname.Unlabelled(p.Folder)
 }
 
 // ByFolder returns the set in which the images of each argument without classes take their folder's name as their class. It fails if such an
 // argument's images are in several folders.
 func (s *Set) ByFolder() (*Set, error) {
-	other := &Set{Classes: slices.Clone(s.Classes), Count: s.Count, Others: s.Others, parts: slices.Clone(s.parts), opened: s.opened}
+	other := &Set{Classes: slices.Clone(s.Classes), Count: s.Count, Others: s.Others, parts: slices.Clone(s.parts), Opened: s.Opened}
 	for i, p := range other.parts {
 		if s.decided(p) {
 			continue
 		}
-		if p.folder == "" {
-			return nil, fmt.Errorf("%s: its images are not all in one folder", p.name)
+		if p.Folder == "" {
+			return nil, fmt.Errorf("%s: its images are not all in one folder", p.Name)
 		}
-		class := []string{source.ClassName(p.folder)}
+		class := []string{spelling.Class(p.Folder)}
 		label := Match(class, other.Classes)[0]
 		if label < 0 {
 			label, other.Classes = len(other.Classes), append(other.Classes, class...)
 		}
-		other.parts[i].classes, other.parts[i].labels = class, nil
-		other.parts[i].all = func(ctx context.Context) iter.Seq2[Item, error] {
+		other.parts[i].Classes, other.parts[i].Labels = class, nil
+		other.parts[i].All = func(ctx context.Context) iter.Seq2[Item, error] {
 			return func(yield func(Item, error) bool) {
-				for item, err := range p.all(ctx) {
+				for item, err := range p.All(ctx) {
 					item.Label = label
 					if !yield(item, err) {
 						return
@@ -204,6 +184,14 @@ func (s *Set) ByFolder() (*Set, error) {
 		}
 	}
 	return other, nil
+}
+
+// Folder returns the name of the one folder that the images are in, or "" if there is no such folder.
+func (s *Set) Folder() string {
+	if len(s.parts) != 1 {
+		return ""
+	}
+	return s.parts[0].Folder
 }
 
 // Labelled is the set without the images that have no label.
@@ -230,9 +218,9 @@ func (s *Set) MayHaveLabels() bool { return len(s.Classes) > 0 || s.Task != "" |
 func (s *Set) All(ctx context.Context) iter.Seq2[Item, error] {
 	return func(yield func(Item, error) bool) {
 		for _, p := range s.parts {
-			for item, err := range p.all(ctx) {
+			for item, err := range p.All(ctx) {
 				if err != nil {
-					err = fmt.Errorf("%s: %w", p.name, err)
+					err = fmt.Errorf("%s: %w", p.Name, err)
 				}
 				if !yield(item, err) || err != nil {
 					return
@@ -245,10 +233,10 @@ func (s *Set) All(ctx context.Context) iter.Seq2[Item, error] {
 // Listed returns the names of the images that are known without reading any: all but those of streams and packed datasets.
 func (s *Set) Listed(ctx context.Context) (names []string) {
 	for _, p := range s.parts {
-		if p.count < 0 || p.labels != nil || p.name == stdinName {
+		if p.Count < 0 || p.Labels != nil || p.Name == Stdin {
 			continue
 		}
-		for item, err := range p.all(ctx) {
+		for item, err := range p.All(ctx) {
 			if err == nil {
 				names = append(names, item.Name)
 			}
@@ -260,7 +248,7 @@ func (s *Set) Listed(ctx context.Context) (names []string) {
 // FromItems is a set of images that are in memory.
 func FromItems(classes []string, items ...Item) *Set {
 	s := &Set{}
-	s.add(part{name: "memory", classes: classes, count: len(items), all: list(items)})
+	s.Add(Part{Name: "memory", Classes: classes, Count: len(items), All: List(items)})
 	return s
 }
 
@@ -268,7 +256,7 @@ func FromItems(classes []string, items ...Item) *Set {
 func FromFunc(n int, read func(i int) ([]byte, error)) *Set {
 	items := make([]Item, n)
 	for i := range items {
-		items[i] = Item{Name: fmt.Sprint("image ", i+1), Label: -1, read: func(context.Context) ([]byte, error) { return read(i) }}
+		items[i] = Item{Name: fmt.Sprint("image ", i+1), Label: -1, Load: func(context.Context) ([]byte, error) { return read(i) }}
 	}
 	return FromItems(nil, items...)
 }
@@ -276,14 +264,14 @@ func FromFunc(n int, read func(i int) ([]byte, error)) *Set {
 // FromSeq is a set of unlabelled images that are made as they are needed, such as the frames of a video.
 func FromSeq(each func(ctx context.Context, yield func(Item) bool)) *Set {
 	s := &Set{}
-	s.add(part{name: "memory", count: -1, all: func(ctx context.Context) iter.Seq2[Item, error] {
+	s.Add(Part{Name: "memory", Count: -1, All: func(ctx context.Context) iter.Seq2[Item, error] {
 		return func(yield func(Item, error) bool) { each(ctx, func(item Item) bool { return yield(item, nil) }) }
 	}})
 	return s
 }
 
-// list is a part's images when all are known.
-func list(items []Item) func(context.Context) iter.Seq2[Item, error] {
+// List is a part's images when all are known.
+func List(items []Item) func(context.Context) iter.Seq2[Item, error] {
 	return func(ctx context.Context) iter.Seq2[Item, error] {
 		return func(yield func(Item, error) bool) {
 			for _, item := range items {

@@ -3,6 +3,8 @@ package labelfile
 import (
 	"slices"
 	"strings"
+
+	"pupil/internal/data/spelling"
 )
 
 // column summarises a column's cells.
@@ -46,7 +48,7 @@ func (s *sheet) survey() {
 
 func (c *column) add(text string, keep bool) {
 	c.filled++
-	_, numeric := number(text)
+	_, numeric := spelling.Number(text)
 	if numeric {
 		c.numbers++
 	}
@@ -82,7 +84,7 @@ func (c column) repeats() bool { return len(c.values) > 1 && c.again }
 // bit reads a cell of a table that has a column for each class.
 func bit(cell string) (set, ok bool) {
 	if len(cell) > 1 {
-		cell = ClassName(cell)
+		cell = spelling.Cell(cell)
 	}
 	switch strings.ToLower(cell) {
 	case "1", "true", "x":

@@ -11,6 +11,7 @@ import (
 	"unicode"
 
 	"pupil/internal/base/subset"
+	"pupil/internal/data/spelling"
 )
 
 // ErrNoColumn means that a table names images, but lacks the column of their groups.
@@ -32,23 +33,7 @@ var (
 
 	groupHeader = regexp.MustCompile(`^(` + strings.Join(groupWords, "|") + `)(id|uid|no|nr|num|number|code|name)?$`) // as Fold has it
 	groupWord   = regexp.MustCompile(`(?i)` + strings.Join(groupWords, "|"))
-	wordBreaks  = regexp.MustCompile(`[\s_-]+`)
-	nameAndCode = regexp.MustCompile(`(\pL)_(\d)`)
-	leadingZero = regexp.MustCompile(`^(\D*)0+(\d)`)
 )
-
-// GroupName returns one spelling for all ways of typing a group's name, or "" if the text says that there is none. To merge two groups is harmless, so it
-// drops more than the spelling of a class does: "P-017" is "p17".
-func GroupName(text string) string {
-	if text == "" {
-		return ""
-	}
-	name := strings.Trim(wordBreaks.ReplaceAllString(strings.ToLower(plainSpelling(ClassName(fmt.Sprintf("%.200s", text)))), "_"), "_")
-	if slices.Contains([]string{"na", "none", "unknown", "?"}, name) {
-		return ""
-	}
-	return leadingZero.ReplaceAllString(nameAndCode.ReplaceAllString(name, "$1$2"), "$1$2")
-}
 
 // MayHaveGroups rules out a table by its beginning, which is much quicker than reading it. One that is far larger than its images call for must have a word
 // for groups in its first line.
@@ -104,7 +89,7 @@ func ReadGroups(data []byte, images *Index, c Columns, wanted string) ([]string,
 		}
 		name, known := names[e.classes[0]]
 		if !known {
-			name = strings.Clone(GroupName(e.classes[0])) // the cell would keep the table in memory
+			name = strings.Clone(spelling.Group(e.classes[0])) // the cell would keep the table in memory
 			names[e.classes[0]] = name
 		}
 		groups[e.image] = cmp.Or(groups[e.image], name)

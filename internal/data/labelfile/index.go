@@ -14,6 +14,7 @@ import (
 	"pupil/internal/data/pairing"
 
 	"golang.org/x/text/unicode/norm"
+	"pupil/internal/data/spelling"
 )
 
 // Index finds images by their names in a label file: a URL, a path or a path's suffix, with or without the extension.
@@ -107,7 +108,7 @@ func (x *Index) spell(name string) (_ string, ambiguous bool) {
 	if known(name) {
 		return name, false
 	}
-	if name = whole(fromURL(name)); known(name) {
+	if name = spelling.Whole(fromURL(name)); known(name) {
 		return name, false
 	}
 	dir, base := path.Split(name)
@@ -119,7 +120,7 @@ func (x *Index) spell(name string) (_ string, ambiguous bool) {
 	} else if !x.roughly {
 		return name, false
 	}
-	rough, found := x.roughName(whole(base))
+	rough, found := x.roughName(spelling.Whole(base))
 	if !found || rough == "" {
 		return name, found
 	}

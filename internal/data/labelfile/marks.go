@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"golang.org/x/text/width"
+
+	"pupil/internal/data/spelling"
 )
 
 // verdict is what a cell says about a tag.
@@ -28,7 +30,7 @@ func verdictOf(text string) (v verdict, ok bool) {
 	case "":
 		return empty, true
 	}
-	if x, ok := number(text); ok {
+	if x, ok := spelling.Number(text); ok {
 		v, ok = map[float64]verdict{1: yes, 0: no, -1: minusOne}[x]
 		return v, ok
 	}
@@ -55,7 +57,7 @@ func (s *sheet) verdict(row []string, i int, c conventions) (verdict, error) {
 func (s *sheet) marks(columns []int, r *reading) (filler, error) {
 	seen := map[string]bool{}
 	for _, i := range columns {
-		name := ClassName(cell(s.header, i))
+		name := spelling.Cell(cell(s.header, i))
 		if name == "" || seen[name] {
 			return nil, invalid(0, "column %d has the header %q; give each tag's column a name of its own", i+1, name)
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"pupil/internal/base/charset"
+	"pupil/internal/data/spelling"
 )
 
 var numberedName = regexp.MustCompile(`^(\d+)\s*[\s,;:]\s*"?(.*?)"?$`)
@@ -23,7 +24,7 @@ func (t *Table) Rename(data []byte) bool {
 	usable := func() bool {
 		seen := map[string]bool{"": true}
 		for _, class := range classes {
-			if names[class] = ClassName(names[class]); seen[names[class]] {
+			if names[class] = spelling.Cell(names[class]); seen[names[class]] {
 				return false
 			}
 			seen[names[class]] = true

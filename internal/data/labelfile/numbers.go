@@ -11,6 +11,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/data/spelling"
 	"pupil/internal/data/target"
 )
 
@@ -71,7 +72,7 @@ func (q quantity) ambiguous() bool {
 // missing reports whether a cell stands for a missing value.
 func missing(text string) bool {
 	text = strings.ToLower(strings.TrimSpace(text))
-	return slices.Contains([]string{"", "?", "-", "na", "none"}, text) || slices.Contains(blanks, text)
+	return slices.Contains([]string{"", "?", "-", "na", "none"}, text) || spelling.Blank(text)
 }
 
 // measurement is a cell with a number.

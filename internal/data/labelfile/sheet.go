@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode"
 
+	"pupil/internal/data/spelling"
 	"pupil/internal/data/target"
 )
 
@@ -147,7 +148,7 @@ func (s *sheet) begin() error {
 
 func headerScore(row []string) (score int) {
 	for _, c := range row {
-		if _, numeric := number(c); c != "" && !numeric {
+		if _, numeric := spelling.Number(c); c != "" && !numeric {
 			score++
 		}
 		if slices.Contains(classNames, Fold(c)) {
@@ -367,7 +368,7 @@ func (s *sheet) following(row []string) (classes []string, boxes bool) {
 	first := s.image + 1
 	classes, boxes = inCell(cell(row, first))
 	for i := first + 1; i < len(row); i++ {
-		if _, numeric := number(row[i]); !numeric && s.columns[first].values[row[i]] {
+		if _, numeric := spelling.Number(row[i]); !numeric && s.columns[first].values[row[i]] {
 			classes = append(classes, row[i])
 		}
 	}

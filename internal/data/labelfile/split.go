@@ -1,6 +1,9 @@
 package labelfile
 
-import "pupil/internal/data/splitname"
+import (
+	"pupil/internal/data/spelling"
+	"pupil/internal/data/splitname"
+)
 
 // splitInCell reads the split in a table's cell. An unknown name is returned as it is.
 func splitInCell(text string) (split string, known bool) {
@@ -21,7 +24,7 @@ func (s *sheet) splitOf(row []string) string {
 	case splitname.Is(split):
 		split, _ = splitname.Of(split)
 	default:
-		split = ClassName(split)
+		split = spelling.Cell(split)
 	}
 	return split
 }

@@ -5,17 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
-	"unicode"
-
-	"golang.org/x/text/unicode/norm"
 
 	"pupil/internal/base/charset"
 	"pupil/internal/data/classname"
 	"pupil/internal/data/parquet"
+	"pupil/internal/data/spelling"
 	"pupil/internal/data/target"
 )
 
@@ -173,7 +169,7 @@ func (r *reading) table(task string) (*Table, error) {
 			boxed[i] = true
 		}
 		for _, class := range e.classes {
-			t.add(i, ClassName(class))
+			t.add(i, spelling.Cell(class))
 		}
 	}
 	t.count()
@@ -219,48 +215,4 @@ func (t *Table) count() {
 func (t *Table) Distinct() []string {
 	all := slices.Compact(slices.Sorted(slices.Values(t.Classes)))
 	return slices.DeleteFunc(all, func(class string) bool { return class == "" })
-}
-
-// blanks are what programs write for a missing value, in lower case.
-var blanks = []string{"nan", "n/a", "#n/a", "null", "<na>", "#div/0!", "#ref!", "#value!", "#name?", "#num!", "#null!"}
-
-// ClassName is a cell as the name of a class, which is also that of a folder in a dataset; "" for a missing value.
-func ClassName(cell string) string {
-	if strings.Contains(cell, "\x1b") {
-		cell = colours.ReplaceAllString(cell, "")
-	}
-	if narrow := norm.NFKC.String(cell); narrow != cell && spacedNumber.MatchString(narrow) { // in full-width digits, or with no-break spaces
-		cell = strings.ReplaceAll(narrow, " ", "")
-	}
-	cell = strings.Join(strings.FieldsFunc(cell, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }), " ")
-	if slices.Contains(blanks, strings.ToLower(cell)) {
-		return ""
-	}
-	return strings.Clone(slashes.Replace(norm.NFC.String(whole(cell)))) // the cell would keep its row in memory
-}
-
-var (
-	slashes      = strings.NewReplacer("/", "-", `\`, "-")
-	colours      = regexp.MustCompile(`\x1b\[[\d;]*m`) // of a terminal
-	spacedNumber = regexp.MustCompile(`^\d+( \d{3})*$`)
-)
-
-// whole rewrites 3.0, 3.00, 3e+00 and 3,0 as 3.
-func whole(cell string) string {
-	if !strings.ContainsAny(cell, ".,+") || strings.HasSuffix(cell, ",000") || strings.HasSuffix(cell, ".000") { // these may be thousands
-		return cell
-	}
-	if x, ok := number(cell); ok && x >= 0 && x < 1<<53 && x == float64(int64(x)) && cell[0] != '+' {
-		return strconv.FormatInt(int64(x), 10)
-	}
-	return cell
-}
-
-// number reads a decimal number, with a point or a comma.
-func number(cell string) (float64, bool) {
-	if cell == "" || strings.Trim(cell, "0123456789.,+-eE") != "" {
-		return 0, false
-	}
-	x, err := strconv.ParseFloat(strings.Replace(cell, ",", ".", 1), 64)
-	return x, err == nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"pupil/internal/base/bounded"
 	"pupil/internal/base/plural"
+	"pupil/internal/data/spelling"
 	"pupil/internal/data/target"
 )
 
@@ -22,7 +23,7 @@ const maxUnknown = 20_000_000
 
 // TagName is a text as the name of a tag; "" for a missing value, and for the words that stand for no tag.
 func TagName(text string) string {
-	if name := ClassName(text); name != "-" && !strings.EqualFold(name, "none") {
+	if name := spelling.Cell(text); name != "-" && !strings.EqualFold(name, "none") {
 		return name
 	}
 	return ""
@@ -214,7 +215,7 @@ func (r *reading) cutter(t *Table, entries []entry) (func(text string, listed bo
 			return cells[text]
 		}
 		if _, known := names[text]; !known {
-			names[text] = slices.DeleteFunc([]string{ClassName(text)}, func(name string) bool { return name == "" })
+			names[text] = slices.DeleteFunc([]string{spelling.Cell(text)}, func(name string) bool { return name == "" })
 		}
 		return names[text]
 	}, checkKinds(entries, cells)
@@ -253,12 +254,12 @@ func cutAt(text, marks string) (tags []string) {
 func checkKinds(entries []entry, cells map[string][]string) error {
 	beside, word := map[string]bool{}, ""
 	for text, tags := range cells {
-		if _, numeric := number(text); numeric {
+		if _, numeric := spelling.Number(text); numeric {
 			continue
 		}
 		for _, tag := range tags {
 			beside[tag] = true
-			if _, numeric := number(tag); !numeric && tag != "?" {
+			if _, numeric := spelling.Number(tag); !numeric && tag != "?" {
 				word = max(word, tag)
 			}
 		}
@@ -267,7 +268,7 @@ func checkKinds(entries []entry, cells map[string][]string) error {
 		if word == "" || e.listed || len(e.classes) != 1 || cells[e.classes[0]] == nil {
 			continue
 		}
-		if _, numeric := number(e.classes[0]); numeric && !beside[e.classes[0]] {
+		if _, numeric := spelling.Number(e.classes[0]); numeric && !beside[e.classes[0]] {
 			return invalid(e.line, `%s has the number %.40s, but other rows have tags such as %.40q; give each task its own column, or write ["%[2]s"] if it is a tag`,
 				e.name, e.classes[0], word)
 		}

@@ -11,6 +11,7 @@ import (
 
 	"pupil/internal/base/charset"
 	"pupil/internal/base/plural"
+	"pupil/internal/data/spelling"
 	"pupil/internal/data/splitname"
 	"pupil/internal/data/target"
 )
@@ -123,7 +124,7 @@ func (t *Table) measures(classes []string, column string) bool {
 	var values []float64
 	fractions := false
 	for _, class := range classes {
-		if x, ok := number(class); ok {
+		if x, ok := spelling.Number(class); ok {
 			values, fractions = append(values, x), fractions || x != float64(int64(x))
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"pupil/internal/base/charset"
+	"pupil/internal/data/spelling"
 )
 
 // Keywords returns the tags in an XMP sidecar: its dc:subject, and the leaves of the hierarchies that Lightroom and digiKam write.
@@ -30,7 +31,7 @@ func Hierarchy(data []byte) (tags []string, above map[string][]string, err error
 		for _, keyword := range keywords(h.property) {
 			levels := strings.Split(keyword, h.separator)
 			for i := range levels {
-				levels[i] = ClassName(levels[i])
+				levels[i] = spelling.Cell(levels[i])
 			}
 			parents, leaf := levels[:len(levels)-1], levels[len(levels)-1]
 			if levels[0] == "darktable" { // its own records, such as darktable|format|jpg
@@ -44,7 +45,7 @@ func Hierarchy(data []byte) (tags []string, above map[string][]string, err error
 		}
 	}
 	for _, keyword := range keywords("subject") { // programs copy all levels of a hierarchy there
-		if tag := ClassName(keyword); !inner[tag] {
+		if tag := spelling.Cell(keyword); !inner[tag] {
 			tags = append(tags, tag)
 		}
 	}

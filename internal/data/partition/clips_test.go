@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/source"
 	"pupil/internal/tools/testvideo"
@@ -22,7 +23,7 @@ func TestClipsStayWhole(t *testing.T) {
 		testvideo.Write(t, file, testvideo.Noise(i, 8)+",drawbox=t=fill:enable='eq(n,0)'", "-c:v", "ffv1")
 	}
 	for _, task := range []string{"classes", "number"} {
-		s, err := dataset.OpenSource(t.Context(), root, source.Options{Task: task})
+		s, err := intake.OpenSource(t.Context(), root, source.Options{Task: task})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -13,9 +13,9 @@ import (
 	"pupil/internal/data/classname"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/duplicate"
+	"pupil/internal/data/framename"
 	"pupil/internal/data/grouping"
 	"pupil/internal/data/target"
-	"pupil/internal/data/video"
 )
 
 // Relabel gives a source other classes, by their names. Images of the rest lose their label, and keep their folder in their name.
@@ -158,7 +158,7 @@ func UsualDetected(unlabelled int) int {
 // Anchors returns for each image the one that it must follow in a split, so that neither a clip nor the named copies of a photo are divided.
 func Anchors(images []dataset.Image) []int {
 	name := func(i int) (string, int) { return images[i].Name, images[i].Label }
-	anchors := video.Anchors(len(images), name)
+	anchors := framename.Anchors(len(images), name)
 	for _, copies := range duplicate.Named(len(images), name) {
 		for _, i := range copies {
 			anchors[i] = anchors[copies[0]]

@@ -10,7 +10,7 @@ import (
 	"pupil/internal/base/subset"
 	"pupil/internal/data/classname"
 	"pupil/internal/data/dataset"
-	"pupil/internal/data/source"
+	"pupil/internal/data/spelling"
 	"pupil/internal/data/target"
 )
 
@@ -24,7 +24,7 @@ func ParseRenames(items, given []string) (Renames, error) {
 	r := Renames{}
 	for _, item := range items {
 		label, class, _ := strings.Cut(item, "=")
-		if label, class = source.ClassName(strings.TrimSpace(label)), source.ClassName(strings.TrimSpace(class)); label == "" || class == "" || strings.Contains(class, "/") {
+		if label, class = spelling.Class(strings.TrimSpace(label)), spelling.Class(strings.TrimSpace(class)); label == "" || class == "" || strings.Contains(class, "/") {
 			return nil, fmt.Errorf("%.80q is not LABEL=CLASS, such as Feline=cat", item)
 		} else if !slices.Contains(given, label) {
 			return nil, fmt.Errorf("the images have no label %.80q, only %.200s", label, strings.Join(given, ", "))
@@ -45,7 +45,7 @@ func (r Renames) Recognise(old, given []string, aliases []classname.Alias) (merg
 		}
 		var classes []string
 		for _, a := range aliases {
-			if i := classname.Index(old, a.Class); i >= 0 && source.ClassName(a.Label) == label && !slices.Contains(classes, old[i]) {
+			if i := classname.Index(old, a.Class); i >= 0 && spelling.Class(a.Label) == label && !slices.Contains(classes, old[i]) {
 				classes = append(classes, old[i])
 			}
 		}

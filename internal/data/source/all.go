@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/data/imagefile"
+	"pupil/internal/data/spelling"
 )
 
 // joined adds the other parts' images and classes to the first.
@@ -14,11 +16,11 @@ func joined(parts []*Source) *Source {
 	if len(parts) == 1 {
 		return s
 	}
-	classes, number, splits := slices.Clone(s.Classes), numbers(s.Classes), []string{s.Split}
+	classes, number, splits := slices.Clone(s.Classes), spelling.Labels(s.Classes), []string{s.Split}
 	for _, part := range parts[1:] {
 		for _, class := range part.Classes {
-			if _, ok := number[ClassName(class)]; !ok {
-				number[ClassName(class)], classes = len(classes), append(classes, class)
+			if _, ok := number[spelling.Class(class)]; !ok {
+				number[spelling.Class(class)], classes = len(classes), append(classes, class)
 			}
 		}
 		part.relabel(classes)
@@ -50,7 +52,7 @@ func (c *contents) everyImage(s *Source) {
 			s.Notes[i] = "read without labels: " + rest
 		}
 	}
-	taken := func(r Refusal) bool { return refused[r.Origin] }
+	taken := func(r imagefile.Refusal) bool { return refused[r.Origin] }
 	if at := slices.IndexFunc(s.Refused, taken); at >= 0 {
 		first, before := s.Refused[at], len(s.Refused)
 		s.Refused = slices.DeleteFunc(s.Refused, taken)

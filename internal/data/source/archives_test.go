@@ -17,6 +17,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/ulikunitz/xz"
 
+	"pupil/internal/data/imagefile"
 	"pupil/internal/data/labelfile"
 	"pupil/internal/data/source"
 	"pupil/internal/tools/testfile"
@@ -285,11 +286,11 @@ func TestZipInStore(t *testing.T) {
 		t.Fatal(err)
 	}
 	read(t, s.Images[0])
-	if _, err := s.Images[0].Read(first); !errors.Is(err, context.Canceled) || errors.Is(err, source.ErrImage) {
+	if _, err := s.Images[0].Read(first); !errors.Is(err, context.Canceled) || errors.Is(err, imagefile.ErrImage) {
 		t.Errorf("cancelled: %v", err)
 	}
 	store.down = true
-	if _, err := s.Images[0].Read(t.Context()); !errors.Is(err, storage.ErrUnavailable) || errors.Is(err, source.ErrImage) {
+	if _, err := s.Images[0].Read(t.Context()); !errors.Is(err, storage.ErrUnavailable) || errors.Is(err, imagefile.ErrImage) {
 		t.Errorf("while the store is down: %v", err)
 	}
 }

@@ -7,18 +7,7 @@ import (
 	"unicode"
 
 	"golang.org/x/text/unicode/norm"
-
-	"pupil/internal/base/charset"
 )
-
-// numbers maps class names to labels.
-func numbers(classes []string) map[string]int {
-	number := make(map[string]int, len(classes))
-	for label, name := range classes {
-		number[ClassName(name)] = label
-	}
-	return number
-}
 
 // numberedClasses are the names of n classes that have only numbers.
 func numberedClasses(n int) (classes []string) {
@@ -27,9 +16,6 @@ func numberedClasses(n int) (classes []string) {
 	}
 	return classes
 }
-
-// ClassName normalises a class name to UTF-8 in Unicode's form C. Macs store accents as separate characters.
-func ClassName(name string) string { return norm.NFC.String(charset.Escape(name)) }
 
 // Lookalikes reports classes whose names look the same.
 func Lookalikes(classes []string) []string {

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/data/imagefile"
 	"pupil/internal/data/target"
 )
 
@@ -37,7 +38,7 @@ func copies[K comparable](ctx context.Context, images []Image, key func(Image) K
 			data, err := m.Read(ctx)
 			if err == nil {
 				sums[i] = sha256.Sum256(data)
-			} else if errors.Is(err, ErrImage) { // packing reports it
+			} else if errors.Is(err, imagefile.ErrImage) { // packing reports it
 				return nil
 			}
 			return err

@@ -31,7 +31,7 @@ func isContent(head []byte) bool {
 }
 
 // listFiles lists a tree, and marks the files that are images or stand for sets: by their names, else by their first bytes.
-func listFiles(ctx context.Context, t tree) ([]leaf, []Refusal, error) {
+func listFiles(ctx context.Context, t tree) ([]leaf, []imagefile.Refusal, error) {
 	leaves, refused, err := t.list(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -131,7 +131,7 @@ func readContents(ctx context.Context, t tree, place string) (*contents, error) 
 	return newContents(t, place, leaves, refused), nil
 }
 
-func newContents(t tree, place string, leaves []leaf, refused []Refusal) *contents {
+func newContents(t tree, place string, leaves []leaf, refused []imagefile.Refusal) *contents {
 	s := &Source{Place: t.origin(""), Refused: refused, Others: map[string]int{}}
 	c := &contents{tree: t, place: place, leaves: leaves, whole: s, source: s}
 	for _, l := range leaves {
@@ -223,9 +223,9 @@ type File struct {
 
 // Listing describes the files under a path or URL.
 type Listing struct {
-	Images  []File         // sorted by the elements of their paths
-	Refused []Refusal      // what cannot be followed or listed
-	Others  map[string]int // how many files are no images, by ending
+	Images  []File              // sorted by the elements of their paths
+	Refused []imagefile.Refusal // what cannot be followed or listed
+	Others  map[string]int      // how many files are no images, by ending
 }
 
 // List finds the images below a path or URL, whatever they are called.
@@ -250,7 +250,7 @@ func shown(t tree, name string) func(context.Context) ([]byte, error) {
 	return func(ctx context.Context) ([]byte, error) {
 		data, err := t.read(ctx, name, imagefile.Shown)
 		if bounded.Refused(err) {
-			err = Reason(err)
+			err = imagefile.Reason(err)
 		}
 		return data, err
 	}

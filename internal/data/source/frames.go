@@ -14,6 +14,7 @@ import (
 
 	"pupil/internal/base/plural"
 	"pupil/internal/base/system"
+	"pupil/internal/data/framename"
 	"pupil/internal/data/video"
 )
 
@@ -95,9 +96,9 @@ func (f *footage) keep(clip Image, stills []video.Still) error {
 			return fmt.Errorf("store frames in %s (set TMPDIR to use another folder): %w", os.TempDir(), err)
 		}
 		m, file, offset, size := clip, f.file, f.size, int64(len(still.JPEG))
-		m.Name, m.Origin = video.FrameName(m.Name, still.Time), video.FrameName(m.Origin, still.Time)
+		m.Name, m.Origin = framename.Of(m.Name, still.Time), framename.Of(m.Origin, still.Time)
 		if m.path != "" {
-			m.path = video.FrameName(m.path, still.Time)
+			m.path = framename.Of(m.path, still.Time)
 		}
 		m.Stamp, m.size, m.clip = fmt.Sprint(size, crc32.ChecksumIEEE(still.JPEG)), size, nil
 		m.Read = func(context.Context) ([]byte, error) {

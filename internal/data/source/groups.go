@@ -15,7 +15,9 @@ import (
 	"pupil/augment/filetype"
 	"pupil/internal/base/bounded"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/imagefile"
 	"pupil/internal/data/labelfile"
+	"pupil/internal/data/spelling"
 	"pupil/storage/location"
 )
 
@@ -117,7 +119,7 @@ func (f file) groups(ctx context.Context, index *labelfile.Index, c labelfile.Co
 func readTable(ctx context.Context, f file, c labelfile.Columns, read func([]byte, labelfile.Columns) ([]string, error)) ([]string, error) {
 	data, err := f.tree.read(ctx, f.name, groupsLimit)
 	if err != nil {
-		return nil, Reason(err)
+		return nil, imagefile.Reason(err)
 	}
 	found, err := read(data, labelfile.Columns{Image: c.Image, Label: c.Label, Encoding: c.Encoding})
 	if err != nil && c.Image != "" && !errors.Is(err, labelfile.ErrNoColumn) {
@@ -137,7 +139,7 @@ func MatchGroups(paths []string, rule string) ([]string, error) {
 	groups, some := make([]string, len(paths)), false
 	for i, p := range paths {
 		if match := pattern.FindStringSubmatch(p); match != nil {
-			groups[i] = labelfile.GroupName(cmp.Or(match[1:]...)) // of alternatives, the one that has matched
+			groups[i] = spelling.Group(cmp.Or(match[1:]...)) // of alternatives, the one that has matched
 		}
 		some = some || groups[i] != ""
 	}

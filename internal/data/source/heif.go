@@ -8,6 +8,7 @@ import (
 	"pupil/augment/filetype"
 	"pupil/internal/base/plural"
 	"pupil/internal/data/heif"
+	"pupil/internal/data/imagefile"
 )
 
 // convert makes a source convert HEIC and AVIF images as they are read, if this machine can. IMG_1.HEIC is packed as IMG_1.HEIC.jpg. Names are fixed
@@ -51,7 +52,7 @@ func converted(read func(context.Context) ([]byte, error)) func(context.Context)
 			return nil, err
 		}
 		if data, err = heif.Convert(ctx, data); errors.Is(err, heif.ErrImage) {
-			err = fmt.Errorf("%w: %w", ErrImage, err)
+			err = fmt.Errorf("%w: %w", imagefile.ErrImage, err)
 		}
 		return data, err
 	}

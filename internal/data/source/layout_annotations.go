@@ -96,7 +96,7 @@ func (a annotated) Read(ctx context.Context, name string) ([]byte, error) {
 	if err == nil && heif.Named(name) {
 		return heif.Convert(ctx, data)
 	}
-	return data, Reason(err)
+	return data, imagefile.Reason(err)
 }
 
 func (a annotated) Head(ctx context.Context, name string, n int64) ([]byte, error) {
@@ -264,7 +264,7 @@ func (c *contents) readAnnotations(ctx context.Context, masks []annotation.File,
 	free, splits := spellings{}, annotation.FolderSplits(c.paths)
 	for i, l := range labels.Images {
 		if l.Fault != nil {
-			s.Refused = append(s.Refused, Refusal{c.origin(i), l.Fault.Error()})
+			s.Refused = append(s.Refused, imagefile.Refusal{c.origin(i), l.Fault.Error()})
 			continue
 		}
 		c.add(i, free.take(-1, path.Clean(c.paths[i]), c.raw[i]), -1)

@@ -13,6 +13,7 @@ import (
 
 	"pupil/internal/base/bounded"
 	"pupil/internal/base/charset"
+	"pupil/internal/data/imagefile"
 	"pupil/storage/archive"
 )
 
@@ -147,7 +148,7 @@ func readUnpacked(ctx context.Context, t tree, name string) (data []byte, err er
 func cifarClasses(ctx context.Context, t tree, folder string, n int, fine bool) ([]string, error) {
 	for _, file := range []string{"batches.meta.txt", "fine_label_names.txt"} {
 		if data, err := t.read(ctx, folder+file, namesLimit); bounded.Refused(err) {
-			return nil, fmt.Errorf("%s: %w", file, Reason(err))
+			return nil, fmt.Errorf("%s: %w", file, imagefile.Reason(err))
 		} else if data, err = charset.UTF8(data); err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		} else if names := strings.Fields(string(data)); len(names) >= n {
@@ -160,7 +161,7 @@ func cifarClasses(ctx context.Context, t tree, folder string, n int, fine bool) 
 		}
 		data, err := t.read(ctx, folder+file, namesLimit)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", file, Reason(err))
+			return nil, fmt.Errorf("%s: %w", file, imagefile.Reason(err))
 		}
 		names, err := pickledNames(data, fine)
 		if err != nil {

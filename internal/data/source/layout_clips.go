@@ -10,6 +10,7 @@ import (
 
 	"pupil/augment/filetype"
 	"pupil/internal/base/charset"
+	"pupil/internal/data/imagefile"
 	"pupil/internal/data/target"
 	"pupil/internal/data/video"
 )
@@ -42,7 +43,7 @@ func fromClips(ctx context.Context, c *contents, o Options) ([]*Source, error) {
 	}
 	taken := map[string]bool{}
 	for _, s := range parts {
-		s.Refused = slices.DeleteFunc(s.Refused, func(r Refusal) bool { return video.Named(r.Origin) && !slices.Contains(c.whole.Refused, r) })
+		s.Refused = slices.DeleteFunc(s.Refused, func(r imagefile.Refusal) bool { return video.Named(r.Origin) && !slices.Contains(c.whole.Refused, r) })
 		for _, m := range s.Images {
 			if m.clip != nil {
 				taken[m.clip.Path] = true

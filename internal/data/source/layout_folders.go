@@ -11,6 +11,8 @@ import (
 	"pupil/internal/base/charset"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/classname"
+	"pupil/internal/data/imagefile"
+	"pupil/internal/data/spelling"
 )
 
 const layoutFolders = "a folder for each class"
@@ -40,7 +42,7 @@ func fromClassFolders(_ context.Context, c *contents, o Options) (*Source, error
 		case o.from == None || o.Loose && outside:
 			c.add(i, charset.Escape(p), -1)
 		case strays && outside:
-			c.source.Refused = append(c.source.Refused, Refusal{c.origin(i), strayImage})
+			c.source.Refused = append(c.source.Refused, imagefile.Refusal{c.origin(i), strayImage})
 		default:
 			sorted, paths, raw = append(sorted, i), append(paths, p), append(raw, c.raw[c.at[i]])
 		}
@@ -63,7 +65,7 @@ func fromSubfolders(_ context.Context, c *contents, o Options) (*Source, error) 
 	}
 	c.source.Layout = "the folder that an image is in is its class"
 	return c.source, c.classify(o, func(i int) (string, string) {
-		return ClassName(strings.TrimPrefix(path.Base(path.Dir(c.paths[i])), ".")), "it is in no folder"
+		return spelling.Class(strings.TrimPrefix(path.Base(path.Dir(c.paths[i])), ".")), "it is in no folder"
 	})
 }
 
@@ -79,14 +81,14 @@ func labelled(paths, raw, classes []string) (names []string, labels []int, all [
 	case !inside && len(classes) > 0:
 		return nil, nil, nil, errors.New("class names were given, but the images are not in class folders")
 	}
-	number := numbers(classes)
+	number := spelling.Labels(classes)
 	free := spellings{}
 	for i, p := range paths {
 		rest, label := p, -1
 		if len(classes) > 0 {
 			var class string
 			class, rest, _ = strings.Cut(p, "/")
-			n, ok := number[ClassName(class)]
+			n, ok := number[spelling.Class(class)]
 			if !ok && classname.Unlabelled(class) {
 				n, rest = -1, p
 			} else if !ok {
@@ -124,7 +126,7 @@ func classNames(paths []string) []string {
 	var names []string
 	for _, p := range paths {
 		class, _, _ := strings.Cut(p, "/")
-		names = append(names, ClassName(class))
+		names = append(names, spelling.Class(class))
 	}
 	slices.Sort(names)
 	return slices.Compact(names)

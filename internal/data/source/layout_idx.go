@@ -21,6 +21,7 @@ import (
 	"pupil/augment/filetype"
 	"pupil/internal/base/bounded"
 	"pupil/internal/base/plural"
+	"pupil/internal/data/imagefile"
 	"pupil/storage/archive"
 	"pupil/storage/location"
 )
@@ -178,7 +179,7 @@ func fromIDX(ctx context.Context, t tree, name string, o Options) (_ *Source, er
 	if labels != "" || sibling != "" {
 		data, err := readLabels(ctx, t, sibling, labels)
 		if err != nil {
-			return nil, fmt.Errorf("labels %s: %w", location.Redact(cmp.Or(labels, sibling)), Reason(err))
+			return nil, fmt.Errorf("labels %s: %w", location.Redact(cmp.Or(labels, sibling)), imagefile.Reason(err))
 		}
 		labelReader = bytes.NewReader(data)
 	} else if len(o.Classes) > 0 {

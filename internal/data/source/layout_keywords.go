@@ -12,6 +12,7 @@ import (
 	"pupil/internal/base/bounded"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/classname"
+	"pupil/internal/data/imagefile"
 	"pupil/internal/data/labelfile"
 	"pupil/internal/data/target"
 	"pupil/internal/data/xmp"
@@ -59,7 +60,7 @@ func (c *contents) readSidecars(ctx context.Context, files []string) ([]sidecar,
 				all[i].tags, all[i].above, err = labelfile.Hierarchy(data)
 			}
 			if err != nil {
-				errs[i] = fmt.Errorf("%s: %w; repair or remove it", c.tree.origin(name), Reason(err))
+				errs[i] = fmt.Errorf("%s: %w; repair or remove it", c.tree.origin(name), imagefile.Reason(err))
 			}
 			return nil
 		})

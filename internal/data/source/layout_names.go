@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"pupil/internal/data/spelling"
 )
 
 // LayoutNames begins the Layout of a source whose classes are in the names of its files.
@@ -38,7 +40,7 @@ func NamedClass(file string) string {
 
 // namedClass is the name of a file without its number, if it has one; "" for a name with more digits.
 func namedClass(file string) (class string, numbered bool) {
-	stem := ClassName(withoutEnding(path.Base(file)))
+	stem := spelling.Class(withoutEnding(path.Base(file)))
 	for _, pattern := range []*regexp.Regexp{classFirst, classLast} {
 		if m := pattern.FindStringSubmatch(stem); m != nil {
 			return strings.TrimRight(m[1], " _-"), true

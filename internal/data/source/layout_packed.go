@@ -9,6 +9,7 @@ import (
 	"path"
 	"slices"
 
+	"pupil/internal/data/spelling"
 	"pupil/internal/data/splitname"
 	"pupil/storage"
 )
@@ -76,9 +77,9 @@ func openPacked(ctx context.Context, b storage.Bucket, o Options) (*Source, erro
 	if len(o.Classes) == 0 {
 		return s, nil
 	}
-	given := numbers(o.Classes)
+	given := spelling.Labels(o.Classes)
 	for _, class := range s.Classes {
-		if _, ok := given[ClassName(class)]; !ok {
+		if _, ok := given[spelling.Class(class)]; !ok {
 			return nil, fmt.Errorf("its class %q is not one of the %d given classes", class, len(o.Classes))
 		}
 	}

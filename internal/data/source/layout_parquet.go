@@ -15,6 +15,7 @@ import (
 	"pupil/augment/filetype"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/system"
+	"pupil/internal/data/imagefile"
 	"pupil/internal/data/labelfile"
 	"pupil/internal/data/parquet"
 )
@@ -117,7 +118,7 @@ func (x *extraction) read(ctx context.Context, u *unpacked, name, split, column 
 		image := fmt.Sprintf("%s/%06d%s", name, n, imageSuffix(row))
 		n++
 		if len(row.Image) == 0 {
-			x.whole.Refused = append(x.whole.Refused, Refusal{u.origin(image), "its row has no image"})
+			x.whole.Refused = append(x.whole.Refused, imagefile.Refusal{u.origin(image), "its row has no image"})
 			return ctx.Err()
 		}
 		offset, length := x.size, int64(len(row.Image))

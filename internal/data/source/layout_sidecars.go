@@ -10,6 +10,7 @@ import (
 
 	"pupil/augment/filetype"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/imagefile"
 	"pupil/internal/data/labelfile"
 	"pupil/internal/data/pairing"
 )
@@ -88,7 +89,7 @@ func fromSidecars(ctx context.Context, c *contents, o Options) (*Source, error) 
 	for _, l := range c.leaves {
 		if place, stem, ok := classEnding(l.path); ok && l.sidecar && l.size <= maxMember && folders[path.Dir(l.path)] {
 			data, err := c.tree.read(ctx, l.path, namesLimit)
-			if err != nil && !errors.Is(err, ErrImage) {
+			if err != nil && !errors.Is(err, imagefile.ErrImage) {
 				return nil, err
 			}
 			found.add(place, stem+".txt", data)

@@ -10,7 +10,9 @@ import (
 
 	"pupil/internal/base/charset"
 	"pupil/internal/base/plural"
+	"pupil/internal/data/imagefile"
 	"pupil/internal/data/labelfile"
+	"pupil/internal/data/spelling"
 	"pupil/internal/data/splitname"
 )
 
@@ -72,7 +74,7 @@ func (c *contents) agrees() bool {
 		classes[folder], folders[class] = class, folder
 	}
 	for folder, class := range classes {
-		if _, err := strconv.Atoi(class); err != nil && class != ClassName(folder) {
+		if _, err := strconv.Atoi(class); err != nil && class != spelling.Class(folder) {
 			return false // the folders are numbers, codes or cameras
 		}
 	}
@@ -102,16 +104,16 @@ func (c *contents) classify(o Options, of func(i int) (class, without string)) e
 	if len(classes) == 0 {
 		classes = tableClasses(found)
 	}
-	s, number, free := c.source, numbers(classes), spellings{}
+	s, number, free := c.source, spelling.Labels(classes), spellings{}
 	for i, class := range found {
-		label, ok := number[ClassName(class)]
+		label, ok := number[spelling.Class(class)]
 		if n, err := strconv.Atoi(class); !ok && err == nil && n >= 0 && n < len(classes) {
 			label, ok = n, true // classes are named in the order of their numbers
 		}
 		switch {
 		case class == "" && labelled[c.splitOf(i)] && !c.setAside(i) && o.kind().ByClass && (!o.Loose || c.tabled && c.table.Tags[c.at[i]] != nil):
 			_, without := of(i)
-			s.Refused = append(s.Refused, Refusal{c.origin(i), without})
+			s.Refused = append(s.Refused, imagefile.Refusal{c.origin(i), without})
 			continue
 		case class == "":
 			label = -1
@@ -132,7 +134,7 @@ func tableClasses(of []string) []string {
 		if class != "" {
 			_, err := strconv.ParseUint(class, 10, 63)
 			allNumbers = allNumbers && err == nil
-			classes = append(classes, ClassName(class))
+			classes = append(classes, spelling.Class(class))
 		}
 	}
 	slices.SortFunc(classes, func(a, b string) int {

@@ -37,7 +37,7 @@ func (r record) read(ctx context.Context, t tree) (_ []byte, err error) {
 	}
 	switch {
 	case bounded.Refused(err):
-		return nil, unreadable(err)
+		return nil, imagefile.Unreadable(err)
 	case err != nil:
 		return nil, fmt.Errorf("read %s: %w", t.origin(r.tar), err)
 	}

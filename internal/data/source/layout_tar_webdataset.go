@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"pupil/internal/base/charset"
+	"pupil/internal/data/spelling"
 )
 
 // The members of a WebDataset sample differ only in their extensions: 0.jpg, 0.cls, 0.seg.png. Unlike WebDataset, we allow dots in names, so
@@ -176,14 +177,14 @@ func classify(records []record, labels []int, classes []string) ([]string, error
 	}
 	if len(classes) == 0 {
 		for _, r := range records {
-			classes = append(classes, ClassName(r.class))
+			classes = append(classes, spelling.Class(r.class))
 		}
 		slices.Sort(classes)
 		classes = slices.Compact(classes)
 	}
-	number := numbers(classes)
+	number := spelling.Labels(classes)
 	for i, r := range records {
-		label, ok := number[ClassName(r.class)]
+		label, ok := number[spelling.Class(r.class)]
 		if !ok {
 			return nil, fmt.Errorf("%s: the class %q of %s is not one of the %d given classes", r.tar, r.class, r.name, len(classes))
 		}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/data/census"
 	"pupil/internal/data/source"
 	"pupil/internal/tools/testfile"
 )
@@ -208,7 +209,7 @@ func archives(t *testing.T, root string) []string {
 }
 
 func TestCensus(t *testing.T) {
-	got := source.Census(strings.Split("abcdefghijkl", ""), []int{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12}, 2)
+	got := census.Classes(strings.Split("abcdefghijkl", ""), []int{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12}, 2)
 	if want := "80 images in 12 classes: a (1), b (2), c (3), d (4), e (5), f (6), ..., j (10), k (11), l (12), and 2 without a label"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}

@@ -3,13 +3,13 @@ package source
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 
 	"pupil/internal/base/bounded"
 	"pupil/internal/data/annotation"
 	"pupil/internal/data/assume"
 	"pupil/internal/data/classname"
+	"pupil/internal/data/imagefile"
 	"pupil/internal/data/labelfile"
 	"pupil/internal/data/target"
 	"pupil/storage"
@@ -17,18 +17,18 @@ import (
 
 // Source is a list of images with their classes. Open makes one.
 type Source struct {
-	Place   string         // for people
-	Split   string         // of a part: splitname.Train, Validation or Test; "" where there are no splits
-	Layout  string         // how the classes were found, for people
-	Task    string         // what the images' targets mean; "": classes
-	Classes []string       // names by label; empty when the images have no labels
-	Images  []Image        // in an order that is a function of the source's content
-	Refused []Refusal      // unusable files that look like images, such as broken links
-	Others  map[string]int // counts of non-image files, by lower-case extension; see Unread
-	Notes   []string       // warnings, such as class names that look the same
-	Ordered bool           // the images keep their original order
-	Tables  Tables         // of the first part
-	Groups  string         // the rule by which packed images have their groups
+	Place   string              // for people
+	Split   string              // of a part: splitname.Train, Validation or Test; "" where there are no splits
+	Layout  string              // how the classes were found, for people
+	Task    string              // what the images' targets mean; "": classes
+	Classes []string            // names by label; empty when the images have no labels
+	Images  []Image             // in an order that is a function of the source's content
+	Refused []imagefile.Refusal // unusable files that look like images, such as broken links
+	Others  map[string]int      // counts of non-image files, by lower-case extension; see Unread
+	Notes   []string            // warnings, such as class names that look the same
+	Ordered bool                // the images keep their original order
+	Tables  Tables              // of the first part
+	Groups  string              // the rule by which packed images have their groups
 
 	Aliases []classname.Alias // what the labels' file says about the classes of a model
 
@@ -62,7 +62,7 @@ type Image struct {
 
 	Predicted bool // its label is a model's answer, which nobody is known to have checked
 
-	// Read returns the encoded image. An ErrImage affects only this image.
+	// Read returns the encoded image. An imagefile.ErrImage affects only this image.
 	Read func(ctx context.Context) ([]byte, error)
 
 	split string   // by its labels; "" for none
@@ -75,39 +75,6 @@ type Image struct {
 
 // Path returns the path of the image's file below the place, or "" if it is not a file there.
 func (m Image) Path() string { return m.path }
-
-// Refusal says why an image is not packed.
-type Refusal struct {
-	Origin string `json:"origin"`
-	Reason string `json:"reason"`
-}
-
-// ErrImage means that one image cannot be packed. The others may be fine.
-var ErrImage = errors.New("cannot pack image")
-
-// errUnreadable marks a read error that affects only one image.
-var errUnreadable = fmt.Errorf("%w: it cannot be read", ErrImage)
-
-// unreadable wraps an error in errUnreadable, unless another try may succeed. An image must not be left out for that.
-func unreadable(err error) error {
-	if errors.Is(err, storage.ErrUnavailable) || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
-		return err
-	}
-	return readError{err}
-}
-
-type readError struct{ reason error }
-
-func (e readError) Error() string   { return fmt.Sprintf("%v: %v", errUnreadable, e.reason) }
-func (e readError) Unwrap() []error { return []error{errUnreadable, e.reason} }
-
-// Reason describes a read error without mentioning packing.
-func Reason(err error) error {
-	if e, ok := errors.AsType[readError](err); ok {
-		return e.reason
-	}
-	return err
-}
 
 // Limits for files other than images that are read whole.
 var (

@@ -15,6 +15,7 @@ import (
 	"pupil/internal/base/bounded"
 	"pupil/internal/base/charset"
 	"pupil/internal/base/plural"
+	"pupil/internal/data/imagefile"
 	"pupil/internal/data/labelfile"
 	"pupil/internal/data/target"
 )
@@ -210,7 +211,7 @@ func (s *search) open(ctx context.Context, f file) (finding, error) {
 	}
 	data, err := f.tree.read(ctx, f.name, tableLimit)
 	if err != nil {
-		return finding{}, Reason(err)
+		return finding{}, imagefile.Reason(err)
 	}
 	folder, split := "", splitInPath(f.name)
 	if f.inside && path.Dir(f.name) != "." {

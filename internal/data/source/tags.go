@@ -11,6 +11,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/data/classname"
 	"pupil/internal/data/labelfile"
+	"pupil/internal/data/spelling"
 	"pupil/internal/data/target"
 	"pupil/storage"
 )
@@ -37,7 +38,7 @@ func nameTags(parts []*Source, given []string) error {
 		}
 	}
 	tags := slices.Clone(s.columns)
-	known := numbers(tags)
+	known := spelling.Labels(tags)
 	for _, tag := range tableClasses(slices.Collect(maps.Values(names))) {
 		if _, ok := known[tag]; !ok {
 			tags = append(tags, tag)
@@ -89,10 +90,10 @@ func decodeTags(parts []*Source) (taggings map[string]target.Tagging, uses []str
 
 // keepTags maps the names to the given tags, and notes what differs. It returns the given tags that a table of columns has no column for.
 func (s *Source) keepTags(given []string, names map[string]string) (open []string) {
-	number, found := numbers(given), map[int]bool{}
+	number, found := spelling.Labels(given), map[int]bool{}
 	var others, absent []string
 	for tag, name := range names {
-		at, ok := number[ClassName(name)]
+		at, ok := number[spelling.Class(name)]
 		if n, err := strconv.Atoi(name); !ok && err == nil && n >= 0 && n < len(given) {
 			at, ok = n, true // tags are named in the order of their numbers
 		}
@@ -176,7 +177,7 @@ func settleUntagged(parts []*Source, o Options) {
 // addParents gives an image the keywords above its own, where other images have these as tags. A photo of animal|cat shows an animal.
 func addParents(parts []*Source) {
 	_, uses, _ := decodeTags(parts) // nameTags reports a damaged target
-	tags := numbers(distinct(uses))
+	tags := spelling.Labels(distinct(uses))
 	for _, s := range parts {
 		for i, m := range s.Images {
 			if t, err := target.DecodeTags(m.Target); err == nil && m.above != nil {

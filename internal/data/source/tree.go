@@ -14,6 +14,7 @@ import (
 	"pupil/augment/filetype"
 	"pupil/internal/base/bounded"
 	"pupil/internal/base/system"
+	"pupil/internal/data/imagefile"
 	"pupil/storage/archive"
 	"pupil/storage/buckets"
 	"pupil/storage/location"
@@ -24,12 +25,12 @@ type tree interface {
 	// single returns the name of the file when the tree is one.
 	single(ctx context.Context) (name string, is bool, err error)
 	// list returns all files below the folder, sorted by the elements of their paths, and what cannot be followed.
-	list(ctx context.Context) ([]leaf, []Refusal, error)
+	list(ctx context.Context) ([]leaf, []imagefile.Refusal, error)
 	// size returns the bytes of a file.
 	size(ctx context.Context, name string) (int64, error)
 	// open reads a file from offset: length bytes, or all for -1.
 	open(ctx context.Context, name string, offset, length int64) (io.ReadCloser, error)
-	// read returns a whole file, within a limit. errUnreadable affects only this file.
+	// read returns a whole file, within a limit. An imagefile.ErrImage affects only this file.
 	read(ctx context.Context, name string, l bounded.Limit) ([]byte, error)
 	// origin names a file in messages.
 	origin(name string) string

@@ -138,7 +138,7 @@ func (z *archiveTree) size(_ context.Context, name string) (int64, error) {
 	return z.files[z.root+name].size, nil
 }
 
-func (z *archiveTree) list(context.Context) ([]leaf, []Refusal, error) {
+func (z *archiveTree) list(context.Context) ([]leaf, []imagefile.Refusal, error) {
 	var out []leaf
 	for name, f := range z.files {
 		if rest, ok := strings.CutPrefix(name, z.root); ok {
@@ -161,10 +161,10 @@ func (z *archiveTree) open(ctx context.Context, name string, offset, length int6
 	}
 	content, err := f.open(ctx)
 	if err != nil {
-		return nil, unreadable(err)
+		return nil, imagefile.Unreadable(err)
 	}
 	if _, err := io.CopyN(io.Discard, content, offset); err != nil {
-		return nil, errors.Join(unreadable(err), content.Close())
+		return nil, errors.Join(imagefile.Unreadable(err), content.Close())
 	}
 	if length < 0 {
 		return content, nil
@@ -186,7 +186,7 @@ func (z *archiveTree) read(ctx context.Context, name string, l bounded.Limit) (_
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	case err != nil:
-		return nil, unreadable(err)
+		return nil, imagefile.Unreadable(err)
 	}
 	return data, nil
 }

@@ -11,6 +11,7 @@ import (
 
 	"pupil/augment/filetype"
 	"pupil/internal/base/bounded"
+	"pupil/internal/data/imagefile"
 	"pupil/storage"
 )
 
@@ -73,12 +74,12 @@ func (o *objects) read(ctx context.Context, name string, l bounded.Limit) (data 
 		err = errors.Join(err, in.Close())
 	}
 	if bounded.Refused(err) || errors.Is(err, storage.ErrNotFound) {
-		return nil, unreadable(err)
+		return nil, imagefile.Unreadable(err)
 	}
 	return data, err
 }
 
-func (o *objects) list(ctx context.Context) ([]leaf, []Refusal, error) {
+func (o *objects) list(ctx context.Context) ([]leaf, []imagefile.Refusal, error) {
 	prefix := o.base
 	if prefix != "" {
 		prefix += "/"
@@ -101,7 +102,7 @@ func (o *objects) list(ctx context.Context) ([]leaf, []Refusal, error) {
 }
 
 // listAll lists objects. It refuses images whose keys are too long for a dataset, or contain // or a backslash.
-func (o *objects) listAll(ctx context.Context, prefix string) ([]storage.Object, []Refusal, error) {
+func (o *objects) listAll(ctx context.Context, prefix string) ([]storage.Object, []imagefile.Refusal, error) {
 	b, ok := o.bucket.(interface {
 		ListAll(ctx context.Context, prefix string) (found []storage.Object, odd []string, err error)
 	})
@@ -110,10 +111,10 @@ func (o *objects) listAll(ctx context.Context, prefix string) ([]storage.Object,
 		return found, nil, err
 	}
 	found, odd, err := b.ListAll(ctx, prefix)
-	var refused []Refusal
+	var refused []imagefile.Refusal
 	for _, key := range odd {
 		if isImage(key) {
-			refused = append(refused, Refusal{o.bucket.URL() + "/" + key, storage.ValidateKey(key).Error() + "; copy it to another key"})
+			refused = append(refused, imagefile.Refusal{o.bucket.URL() + "/" + key, storage.ValidateKey(key).Error() + "; copy it to another key"})
 		}
 	}
 	return found, refused, err

@@ -65,7 +65,7 @@ func (f *folder) open(_ context.Context, name string, offset, length int64) (io.
 func (f *folder) read(_ context.Context, name string, l bounded.Limit) ([]byte, error) {
 	data, err := imagefile.ReadFile(f.origin(name), l)
 	if err != nil {
-		return nil, unreadable(bare(err))
+		return nil, imagefile.Unreadable(bare(err))
 	}
 	return data, nil
 }
@@ -79,7 +79,7 @@ func bare(err error) error {
 	return err
 }
 
-func (f *folder) list(ctx context.Context) ([]leaf, []Refusal, error) {
+func (f *folder) list(ctx context.Context) ([]leaf, []imagefile.Refusal, error) {
 	info, err := os.Stat(f.root)
 	if err != nil {
 		return nil, nil, err
@@ -94,7 +94,7 @@ func (f *folder) list(ctx context.Context) ([]leaf, []Refusal, error) {
 type walk struct {
 	folder  *folder
 	leaves  []leaf
-	refused []Refusal
+	refused []imagefile.Refusal
 }
 
 // enter lists a folder. above holds its ancestors, and lastly the folder itself.
@@ -137,5 +137,5 @@ func (w *walk) enter(ctx context.Context, prefix string, above []os.FileInfo) er
 }
 
 func (w *walk) refuse(name, reason string) {
-	w.refused = append(w.refused, Refusal{w.folder.origin(name), reason})
+	w.refused = append(w.refused, imagefile.Refusal{w.folder.origin(name), reason})
 }

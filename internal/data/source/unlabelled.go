@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"pupil/internal/data/classname"
+	"pupil/internal/data/spelling"
 )
 
 // setAside reports whether image i of a view is in a folder for unlabelled images.
@@ -55,13 +56,13 @@ func (s *Source) dropLabels() {
 
 // relabel changes a source's list of classes. An image whose class is dropped loses its label, and gets the class in its name to keep that unique.
 func (s *Source) relabel(classes []string) {
-	number := numbers(classes)
+	number := spelling.Labels(classes)
 	for i, m := range s.Images {
 		if m.Label < 0 {
 			continue
 		}
 		class := s.Classes[m.Label]
-		label, ok := number[ClassName(class)]
+		label, ok := number[spelling.Class(class)]
 		if !ok {
 			s.Images[i].Name, label = path.Join(class, m.Name), -1
 		}

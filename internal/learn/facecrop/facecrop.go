@@ -13,7 +13,7 @@ import (
 	"pupil/augment"
 	"pupil/internal/base/parallel"
 	"pupil/internal/data/dataset"
-	"pupil/internal/data/source"
+	"pupil/internal/data/imagefile"
 	"pupil/internal/learn/face"
 	"pupil/storage"
 	"pupil/storage/buckets"
@@ -114,7 +114,7 @@ func (c *Cropper) Crop(ctx context.Context, images []dataset.Image, threads int,
 func (c *Cropper) crop(ctx context.Context, image dataset.Image) (r Result, err error) {
 	const leastEyes = 10 // pixels between them; a smaller face shows too little of who it is
 	data, err := image.Read(ctx)
-	if errors.Is(err, source.ErrImage) {
+	if errors.Is(err, imagefile.ErrImage) {
 		return Result{Reason: err.Error()}, nil
 	} else if err != nil {
 		return r, err

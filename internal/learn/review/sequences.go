@@ -9,7 +9,7 @@ import (
 
 	"pupil/internal/base/subset"
 	"pupil/internal/data/duplicate"
-	"pupil/internal/data/video"
+	"pupil/internal/data/framename"
 	"pupil/internal/kernel/vector"
 )
 
@@ -58,7 +58,7 @@ func (s *space) clips() (links []link) {
 		label int
 		test  bool
 	}
-	for _, frames := range video.Clips(len(s.images), func(i int) (string, scope) { return s.images[i].Name, scope{s.images[i].Label, s.images[i].Test} }) {
+	for _, frames := range framename.Clips(len(s.images), func(i int) (string, scope) { return s.images[i].Name, scope{s.images[i].Label, s.images[i].Test} }) {
 		links = append(links, s.chain(frames, "frames of one clip")...)
 	}
 	return links

@@ -11,6 +11,7 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/argument"
 	"pupil/internal/data/images"
 	"pupil/internal/data/labelfile"
 	"pupil/internal/data/source"
@@ -35,12 +36,12 @@ func (c Console) OpenFor(ctx context.Context, t task.Task, classes, args []strin
 }
 
 // EveryImage returns the options of commands that answer for each image, whether it has a label or not.
-func EveryImage(guessNames bool) images.Options {
-	return images.Options{Options: source.Options{All: true, Loose: true}, GuessNames: guessNames}
+func EveryImage(guessNames bool) argument.Options {
+	return argument.Options{Options: source.Options{All: true, Loose: true}, GuessNames: guessNames}
 }
 
 // OpenImages finds the images that a user names, and says what it understood. The set must be closed.
-func (c Console) OpenImages(ctx context.Context, args []string, l Labels, o images.Options) (*images.Set, error) {
+func (c Console) OpenImages(ctx context.Context, args []string, l Labels, o argument.Options) (*images.Set, error) {
 	set, printed, err := c.OpenLabelled(ctx, args, l, o)
 	if err == nil && !printed && target.KindOf(set.Task).ByClass {
 		c.Note(source.Lookalikes(set.Classes)...)
@@ -49,7 +50,7 @@ func (c Console) OpenImages(ctx context.Context, args []string, l Labels, o imag
 }
 
 // OpenLabelled is OpenImages for a caller that lists the classes. printed reports whether all of them are listed already, with their counts.
-func (c Console) OpenLabelled(ctx context.Context, args []string, l Labels, o images.Options) (set *images.Set, printed bool, err error) {
+func (c Console) OpenLabelled(ctx context.Context, args []string, l Labels, o argument.Options) (set *images.Set, printed bool, err error) {
 	o.Labels, o.Columns, o.Assume, o.GuessNames = l.From, l.Columns, l.Assume, o.GuessNames && len(args) == 1
 	if t, err := tasks.Find(l.Task); err != nil || !t.Traits().ByClass {
 		o.Task = cmp.Or(o.Task, l.Task)
@@ -58,7 +59,7 @@ func (c Console) OpenLabelled(ctx context.Context, args []string, l Labels, o im
 		printed = printed || !strings.HasPrefix(line, "note: ")
 		fmt.Fprintln(c.Err, plain.Short(plain.Text(line)))
 	}
-	if set, err = images.OpenLabelled(ctx, args, c.In, o); err != nil {
+	if set, err = argument.OpenLabelled(ctx, args, c.In, o); err != nil {
 		return nil, false, usage.Mark(err)
 	}
 	return set, printed && len(args) == 1 && len(set.Classes) > 0, nil

@@ -7,7 +7,6 @@ import (
 	"fmt"
 
 	"pupil/internal/data/dataset"
-	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/net/anchor"
 	"pupil/internal/task"
@@ -24,8 +23,8 @@ func (Task) Logits(m dataset.Manifest) []string { return m.Classes }
 func (Task) Name() string { return target.Boxes }
 
 // Read takes the boxes from labelling tools' exports or from a packed dataset.
-func (Task) Read(ctx context.Context, place string, o source.Options) (dataset.Parts, error) {
-	return task.ReadTargets(ctx, target.Boxes, place, o)
+func (Task) Read(ctx context.Context, place task.Place) (dataset.Parts, error) {
+	return task.ReadTargets(ctx, target.Boxes, place)
 }
 
 // Channels are the classes' logits and the box, for each anchor.

@@ -8,7 +8,6 @@ import (
 
 	"pupil/internal/base/plural"
 	"pupil/internal/data/dataset"
-	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/learn/frequency"
@@ -25,8 +24,8 @@ type Task struct{}
 func (Task) Name() string { return "classes" }
 
 // Read takes the classes from folders, file names, tables or a packed dataset.
-func (Task) Read(ctx context.Context, place string, o source.Options) (dataset.Parts, error) {
-	parts, err := dataset.OpenParts(ctx, place, o)
+func (Task) Read(ctx context.Context, place task.Place) (dataset.Parts, error) {
+	parts, err := place.Labelled(ctx, "")
 	if err != nil {
 		return nil, err
 	}

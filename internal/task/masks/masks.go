@@ -11,7 +11,6 @@ import (
 	"pupil/internal/base/random/elementary"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/dataset"
-	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/task"
 	"pupil/loss"
@@ -27,8 +26,8 @@ func (Task) Logits(m dataset.Manifest) []string { return m.Classes }
 func (Task) Name() string { return target.Masks }
 
 // Read takes the masks from images, from labelling tools' exports or from a packed dataset.
-func (Task) Read(ctx context.Context, place string, o source.Options) (dataset.Parts, error) {
-	return task.ReadTargets(ctx, target.Masks, place, o)
+func (Task) Read(ctx context.Context, place task.Place) (dataset.Parts, error) {
+	return task.ReadTargets(ctx, target.Masks, place)
 }
 
 // Channels gives each class one logit.

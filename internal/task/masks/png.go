@@ -5,7 +5,7 @@ import (
 	"image"
 	"image/png"
 
-	"pupil/internal/data/annotation"
+	"pupil/internal/data/target"
 	"pupil/internal/task"
 	"pupil/internal/task/overlay"
 )
@@ -20,11 +20,11 @@ func (p Prediction) PNG() ([]byte, error) {
 	if err := png.Encode(&file, &image.Paletted{Pix: m.Pixels, Stride: m.Width, Rect: image.Rect(0, 0, m.Width, m.Height), Palette: palette}); err != nil {
 		return nil, err
 	}
-	return annotation.MarkPredicted(file.Bytes()), nil
+	return target.MarkPredicted(file.Bytes()), nil
 }
 
 // Uncorrected reports whether a file was made by Prediction.PNG, and nobody has corrected it since.
-func (Task) Uncorrected(file []byte) bool { return annotation.IsPredicted(file) }
+func (Task) Uncorrected(file []byte) bool { return target.IsPredicted(file) }
 
 var _ task.LabelWriter = Task{}
 

@@ -11,7 +11,6 @@ import (
 
 	"pupil/internal/base/plural"
 	"pupil/internal/data/dataset"
-	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
@@ -26,11 +25,11 @@ type Task struct{}
 func (Task) Name() string { return target.Number }
 
 // Read takes the numbers from a table or a packed dataset. The classes of the parts are the bins, which are chosen for the first part.
-func (Task) Read(ctx context.Context, place string, o source.Options) (dataset.Parts, error) {
-	if o.Classes != nil {
+func (Task) Read(ctx context.Context, place task.Place) (dataset.Parts, error) {
+	if place.Classes() != nil {
 		return nil, errors.New("a number has no classes; leave out --classes")
 	}
-	parts, err := task.ReadTargets(ctx, target.Number, place, o)
+	parts, err := task.ReadTargets(ctx, target.Number, place)
 	if err != nil || len(parts[0].Classes) > 0 {
 		return parts, err
 	}

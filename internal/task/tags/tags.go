@@ -8,7 +8,6 @@ import (
 
 	"pupil/internal/base/plural"
 	"pupil/internal/data/dataset"
-	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/net/encode"
 	"pupil/internal/net/graph"
@@ -23,8 +22,8 @@ type Task struct{}
 func (Task) Name() string { return target.Tags }
 
 // Read takes the tags from tables, labelling tools' exports, folders, XMP sidecars or a packed dataset.
-func (Task) Read(ctx context.Context, place string, o source.Options) (dataset.Parts, error) {
-	return task.ReadTargets(ctx, target.Tags, place, o)
+func (Task) Read(ctx context.Context, place task.Place) (dataset.Parts, error) {
+	return task.ReadTargets(ctx, target.Tags, place)
 }
 
 // Follow changes nothing. Nobody knows where a tagged object is, so it is up to the job to crop little.

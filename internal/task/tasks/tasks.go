@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"pupil/internal/data/dataset"
-	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/task"
 	"pupil/internal/task/boxes"
@@ -73,17 +72,17 @@ func CheckDataset(name string, m dataset.Manifest) error {
 	return nil
 }
 
-// Read finds the images at a place, with their labels for the task in the options. Without one it reads classes, unless the labels are plainly for
+// Read finds the images at a place, with their labels for the task that the user has named. Without one it reads classes, unless the labels are plainly for
 // another task.
-func Read(ctx context.Context, place string, o source.Options) (dataset.Parts, error) {
-	t, err := Find(o.Task)
+func Read(ctx context.Context, place task.Place) (dataset.Parts, error) {
+	t, err := Find(place.Task())
 	if err != nil {
 		return nil, err
 	}
-	parts, err := t.Read(ctx, place, o)
-	if other, ok := errors.AsType[*target.OtherError](err); ok && o.Task == "" {
+	parts, err := t.Read(ctx, place)
+	if other, ok := errors.AsType[*target.OtherError](err); ok && place.Task() == "" {
 		if t, unknown := Find(other.Task); unknown == nil {
-			return t.Read(ctx, place, o)
+			return t.Read(ctx, place)
 		}
 	}
 	return parts, err

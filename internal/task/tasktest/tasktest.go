@@ -16,7 +16,6 @@ import (
 	"pupil/augment"
 	"pupil/augment/sheet"
 	"pupil/internal/data/dataset"
-	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
@@ -46,8 +45,8 @@ func (p Position) Traits() task.Traits {
 }
 
 // Read takes the positions from the ends of file names such as a_0.25.png, unless the images are packed.
-func (p Position) Read(ctx context.Context, place string, o source.Options) (dataset.Parts, error) {
-	parts, err := task.ReadImages(ctx, p.Name(), place, o)
+func (p Position) Read(ctx context.Context, place task.Place) (dataset.Parts, error) {
+	parts, err := place.Images(ctx, p.Name())
 	for _, s := range parts {
 		for i, m := range s.Images {
 			if _, x, named := strings.Cut(strings.TrimSuffix(path.Base(m.Name), ".png"), "_"); named && m.Target == "" {

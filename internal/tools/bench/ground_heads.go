@@ -8,7 +8,7 @@ import (
 
 	"pupil/internal/base/random"
 	"pupil/internal/base/subset"
-	"pupil/internal/data/images"
+	"pupil/internal/data/argument"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/feature"
 	"pupil/internal/learn/fewshot"
@@ -280,7 +280,7 @@ func (t headTrial) read(ctx context.Context, name string) (model.Features, error
 	if err != nil {
 		return model.Features{}, err
 	}
-	set, err := images.OpenLabelled(ctx, []string{folder}, nil, images.Options{Say: func(string) {}})
+	set, err := argument.OpenLabelled(ctx, []string{folder}, nil, argument.Options{Say: func(string) {}})
 	if err != nil {
 		return model.Features{}, err
 	}

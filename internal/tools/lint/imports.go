@@ -38,7 +38,7 @@ var dependencies = []struct {
 	{"github.com/klauspost/compress", []string{"storage/archive"}},
 	{"github.com/klauspost/cpuid", []string{"worker/internal/benchmark"}},
 	{"github.com/ulikunitz/xz", []string{"storage/archive"}},
-	{"golang.org/x/text", []string{"internal/base/charset", "storage/archive", "internal/data/source", "internal/data/labelfile", "internal/zoo/tokenizer"}},
+	{"golang.org/x/text", []string{"internal/base/charset", "storage/archive", "internal/data/source", "internal/data/labelfile", "internal/data/spelling", "internal/zoo/tokenizer"}},
 	{"github.com/parquet-go", []string{"internal/data/parquet"}},
 	{"github.com/xuri", []string{"internal/data/labelfile"}},
 	{"github.com/minio", []string{"storage/s3", "internal/tools/teststore"}},

@@ -10,6 +10,7 @@ import (
 	"strconv"
 
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/source"
 	"pupil/internal/data/splitname"
 	"pupil/storage/buckets"
@@ -22,7 +23,7 @@ func (s *sweep) packFolds(ctx context.Context, images, folder string) (string, e
 	if s.Folds < max(2, s.Seeds) {
 		return "", fmt.Errorf("the sweep file has folds: %d; --images needs one for each of its %d seeds, and 2 at least", s.Folds, s.Seeds)
 	}
-	all, err := dataset.OpenSource(ctx, images, source.Options{})
+	all, err := intake.OpenSource(ctx, images, source.Options{})
 	if err != nil {
 		return "", err
 	}

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"pupil/internal/data/images"
+	"pupil/internal/data/argument"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 )
@@ -35,7 +35,7 @@ func TestStudentOnAPage(t *testing.T) {
 	teacher := filepath.Join(root, "deploy/examples/fashion-teacher")
 	worker(t, "enroll", teacher, test, "--gallery", people, "--false-accept", "0.2")
 
-	set, err := images.Open(t.Context(), []string{test}, nil)
+	set, err := argument.Open(t.Context(), []string{test}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,7 +4,7 @@ package testsite
 import (
 	"testing"
 
-	"pupil/internal/data/images"
+	"pupil/internal/data/argument"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/drift"
 	"pupil/internal/model"
@@ -19,7 +19,7 @@ func Settle(t testing.TB, modelFolder, home string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	set, err := images.Open(t.Context(), []string{home}, nil)
+	set, err := argument.Open(t.Context(), []string{home}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

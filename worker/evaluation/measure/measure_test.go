@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"pupil/internal/base/random"
+	"pupil/internal/data/argument"
 	"pupil/internal/data/images"
 	"pupil/internal/learn/verification"
 	"pupil/internal/model"
@@ -261,7 +262,7 @@ func TestRobust(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	set, err := images.Open(t.Context(), []string{"../../../deploy/examples/fashion-mnist/test"}, nil)
+	set, err := argument.Open(t.Context(), []string{"../../../deploy/examples/fashion-mnist/test"}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -57,7 +57,7 @@ func (j *journal) unstored() *file {
 
 // writes stores what is new of the logs from time to time, and once more when last is closed.
 func (o *Observer) writes(ctx context.Context, last <-chan struct{}) {
-	b := &buckets{open: o.open}
+	b := &bucketSet{open: o.open}
 	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
 	for more := true; more; {
@@ -85,7 +85,7 @@ func (o *Observer) writes(ctx context.Context, last <-chan struct{}) {
 }
 
 // write stores what is new of a run's log, provided that the run is there: it may have been deleted, or be in a folder that this machine does not share.
-func (o *Observer) write(ctx context.Context, open *buckets, r *run) error {
+func (o *Observer) write(ctx context.Context, open *bucketSet, r *run) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTime)
 	defer cancel()
 	j := &r.log

@@ -42,7 +42,7 @@ func (o *Observer) Outage() string {
 // probes asks for a file of the current run's storage, and one of its data, until ctx ends. Requests of the run itself would not do: caches hide an
 // outage until the next checkpoint, and retries hide it until they fail.
 func (o *Observer) probes(ctx context.Context) {
-	b := &buckets{open: o.open}
+	b := &bucketSet{open: o.open}
 	for sleep.For(ctx, interval) == nil {
 		o.mu.Lock()
 		r, data := o.current, ""
@@ -59,7 +59,7 @@ func (o *Observer) probes(ctx context.Context) {
 }
 
 // probe reports whether a storage answers. That it lacks the key is an answer.
-func (o *Observer) probe(ctx context.Context, b *buckets, r *run, kind, url, key string) bool {
+func (o *Observer) probe(ctx context.Context, b *bucketSet, r *run, kind, url, key string) bool {
 	ctx, cancel := context.WithTimeout(ctx, requestTime)
 	defer cancel()
 	what := kind + location.Redact(url)

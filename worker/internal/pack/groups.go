@@ -8,6 +8,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/source"
 	"pupil/internal/data/splitname"
@@ -17,12 +18,12 @@ import (
 // findGroups gives the images their groups.
 func (p *Packer) findGroups(ctx context.Context, parts dataset.Parts, o source.Options, c *job.Pack) error {
 	if p.groups == "" && c.FindGroups {
-		p.groups = parts.DetectGroups(ctx, o, func(text string) { p.note("%s", text) })
+		p.groups = intake.DetectGroups(ctx, parts, o, func(text string) { p.note("%s", text) })
 	}
 	if p.groups == "" {
 		return nil
 	}
-	err := parts.FindGroups(ctx, p.groups, o)
+	err := intake.FindGroups(ctx, parts, p.groups, o)
 	if errors.Is(err, source.ErrNoGroups) && p.purpose == job.PackForUpdate { // the planner knows whether the user has asked for them
 		p.note("new images cannot follow their groups: %v", err)
 		return nil

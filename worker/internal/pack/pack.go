@@ -11,6 +11,7 @@ import (
 
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/imagefile"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/labelfile"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/source"
@@ -146,15 +147,15 @@ func (p *Packer) addValidation(ctx context.Context, url string) error {
 }
 
 func (p *Packer) read(ctx context.Context, place string, o source.Options) (dataset.Parts, error) {
-	parts, err := tasks.Read(ctx, place, o)
+	parts, err := tasks.Read(ctx, intake.At(place, o))
 	if err == nil && o.Columns.Label == "" && partition.LabelledByGroups(parts, p.groups) {
 		p.sources, o.Labels = append(p.sources, parts...), source.Folders
-		parts, err = tasks.Read(ctx, place, o)
+		parts, err = tasks.Read(ctx, intake.At(place, o))
 	}
 	p.sources = append(p.sources, parts...)
 	for _, s := range parts {
 		p.leaveOut(s.Refused)
-		p.report.Notes = append(p.report.Notes, s.Unread()...)
+		p.report.Notes = append(p.report.Notes, source.Unread(s.Others)...)
 	}
 	return parts, err
 }
@@ -193,7 +194,7 @@ func (p *Packer) list(ctx context.Context, c *job.Pack) (train, test *dataset.So
 	if c.Unlabelled != "" {
 		more, err := p.read(ctx, c.Unlabelled, source.Options{Labels: source.None})
 		if err == nil && p.groups != "" {
-			err = more.FindGroups(ctx, p.groups, o)
+			err = intake.FindGroups(ctx, more, p.groups, o)
 		}
 		if err != nil && !errors.Is(err, source.ErrNoGroups) {
 			return nil, nil, fmt.Errorf("pack.unlabelled: %w", err)
@@ -256,7 +257,7 @@ func (p *Packer) note(format string, args ...any) {
 	p.report.Notes = append(p.report.Notes, fmt.Sprintf(format, args...))
 }
 
-func (p *Packer) leaveOut(refused []source.Refusal) {
+func (p *Packer) leaveOut(refused []imagefile.Refusal) {
 	for _, r := range refused {
 		p.report.LeftOut = append(p.report.LeftOut, wire.LeftOut(r))
 	}

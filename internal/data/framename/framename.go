@@ -1,4 +1,5 @@
-package video
+// Package framename names the frames of video clips, and finds the clips again among the names of images.
+package framename
 
 import (
 	"fmt"
@@ -10,20 +11,20 @@ import (
 	"pupil/internal/base/subset"
 )
 
-// FrameName names a frame after its clip and time: fox.mp4@00012.500s.jpg.
-func FrameName(clip string, t time.Duration) string {
+// Of names a frame after its clip and time: fox.mp4@00012.500s.jpg.
+func Of(clip string, t time.Duration) string {
 	return fmt.Sprintf("%s@%09.3fs.jpg", clip, t.Seconds())
 }
 
-// FrameTime returns the time in a FrameName, in seconds.
-func FrameTime(name string) float64 {
+// Time returns the time in a frame's name, in seconds.
+func Time(name string) float64 {
 	seconds, _ := strconv.ParseFloat(strings.TrimSuffix(name[strings.LastIndexByte(name, '@')+1:], "s.jpg"), 64)
 	return seconds
 }
 
 var frameEnding = regexp.MustCompile(`^@\d{5,}\.\d{3}s\.jpg$`)
 
-// Clip returns the clip in a FrameName, and any other name as it is.
+// Clip returns the clip in a frame's name, and any other name as it is.
 func Clip(name string) string {
 	if at := strings.LastIndexByte(name, '@'); at >= 0 && frameEnding.MatchString(name[at:]) {
 		return name[:at]
@@ -31,7 +32,7 @@ func Clip(name string) string {
 	return name
 }
 
-// Clips groups those of n images that have a FrameName by their clips. image also returns the scope in which a name is unique, such as its class.
+// Clips groups those of n images that have a frame's name by their clips. image also returns the scope in which a name is unique, such as its class.
 func Clips[Scope comparable](n int, image func(i int) (name string, in Scope)) (clips [][]int) {
 	type key struct {
 		clip string

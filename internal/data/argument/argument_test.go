@@ -1,4 +1,4 @@
-package images_test
+package argument_test
 
 import (
 	"archive/tar"
@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/data/argument"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/images"
 	"pupil/internal/tools/testbucket"
@@ -56,7 +57,7 @@ func read(t *testing.T, s *images.Set) []string {
 
 func open(t *testing.T, stdin io.Reader, args ...string) *images.Set {
 	t.Helper()
-	s, err := images.Open(t.Context(), args, stdin)
+	s, err := argument.Open(t.Context(), args, stdin)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -197,7 +198,7 @@ func TestRefuses(t *testing.T) {
 		"stdin twice":   {[]string{"-", "-"}, "twice"},
 		"other storage": {[]string{"gopher://hole/x.png"}, "gopher"},
 	} {
-		if _, err := images.Open(t.Context(), c.args, strings.NewReader("")); err == nil || !strings.Contains(err.Error(), c.want) {
+		if _, err := argument.Open(t.Context(), c.args, strings.NewReader("")); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
 	}
@@ -260,7 +261,7 @@ func TestWhatLiesBesideImages(t *testing.T) {
 	if !maps.Equal(s.Others, map[string]int{".heic": 1, ".txt": 1}) {
 		t.Errorf("others %v", s.Others)
 	}
-	_, err := images.Open(t.Context(), []string{tree(t, "1.heic")}, nil)
+	_, err := argument.Open(t.Context(), []string{tree(t, "1.heic")}, nil)
 	if !errors.Is(err, images.ErrNone) || !strings.Contains(err.Error(), "or save them as JPEG") {
 		t.Errorf("a folder of HEIC: %v", err)
 	}

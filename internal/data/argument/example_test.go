@@ -1,16 +1,16 @@
-package images_test
+package argument_test
 
 import (
 	"context"
 	"fmt"
 	"os"
 
-	"pupil/internal/data/images"
+	"pupil/internal/data/argument"
 )
 
 func ExampleOpen() {
 	ctx := context.Background()
-	set, err := images.Open(ctx, []string{"../../../deploy/examples/fashion-mnist/test"}, os.Stdin)
+	set, err := argument.Open(ctx, []string{"../../../deploy/examples/fashion-mnist/test"}, os.Stdin)
 	if err != nil {
 		fmt.Println(err)
 		return

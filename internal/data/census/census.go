@@ -1,4 +1,5 @@
-package source
+// Package census says in a line how many images have each label.
+package census
 
 import (
 	"fmt"
@@ -9,11 +10,12 @@ import (
 
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
+	"pupil/internal/data/spelling"
 	"pupil/internal/data/target"
 )
 
-// Census says how many images each class has: the first and the last few of many.
-func Census(classes []string, counts []int, unlabelled int) string {
+// Classes says how many images each class has: the first and the last few of many.
+func Classes(classes []string, counts []int, unlabelled int) string {
 	total := unlabelled
 	for _, n := range counts {
 		total += n
@@ -50,13 +52,13 @@ func without(unlabelled int) string {
 	return fmt.Sprintf(", and %d without a label", unlabelled)
 }
 
-// TargetCensus summarises the images' targets: how many have each tag, the range of the numbers, or how much there is of each class.
-func TargetCensus(task string, tags, targets []string) string {
+// Targets summarises the images' targets: how many have each tag, the range of the numbers, or how much there is of each class.
+func Targets(task string, tags, targets []string) string {
 	labelled := slices.DeleteFunc(slices.Clone(targets), func(t string) bool { return t == "" })
 	text := "labels for the task " + plain.Text(task)
 	switch kind := target.KindOf(task); {
 	case len(labelled) == 0:
-		return Census(nil, nil, len(targets))
+		return Classes(nil, nil, len(targets))
 	case kind.MultiLabel:
 		text = tagCensus(tags, labelled)
 	case kind.Located:
@@ -80,11 +82,11 @@ func CountTags(tags, targets []string) (counts []int, none, open int) {
 		images[t]++
 	}
 	delete(images, "")
-	counts, number := make([]int, len(tags)), numbers(tags)
+	counts, number := make([]int, len(tags)), spelling.Labels(tags)
 	for encoded, n := range images {
 		t, _ := target.DecodeTags(encoded) // training reports a damaged one
 		for _, tag := range t.Yes {
-			if i, ok := number[ClassName(tag)]; ok {
+			if i, ok := number[spelling.Class(tag)]; ok {
 				counts[i] += n
 			}
 		}

@@ -1,4 +1,4 @@
-package images
+package argument
 
 import (
 	"archive/tar"
@@ -13,28 +13,27 @@ import (
 
 	"pupil/internal/base/bounded"
 	"pupil/internal/data/imagefile"
+	"pupil/internal/data/images"
 	"pupil/storage/archive"
 )
 
-const stdinName = "standard input"
-
 // openStdin takes one encoded image or a tar file of images, plain or compressed, as its first bytes show.
-func openStdin(stdin io.Reader) (part, error) {
+func openStdin(stdin io.Reader) (images.Part, error) {
 	r := bufio.NewReader(stdin)
 	head, err := r.Peek(tarBlock)
 	switch {
 	case len(head) == 0 && err == io.EOF:
-		return part{}, errors.New("standard input is empty; pipe an image or a tar file of images into it")
+		return images.Part{}, errors.New("standard input is empty; pipe an image or a tar file of images into it")
 	case err != nil && err != io.EOF:
-		return part{}, fmt.Errorf("%s: %w", stdinName, err)
+		return images.Part{}, fmt.Errorf("%s: %w", images.Stdin, err)
 	case archive.Compressed(head) || looksLikeTar(head):
-		return tarPart(stdinName, func(context.Context) (io.ReadCloser, error) { return io.NopCloser(r), nil }), nil
+		return tarPart(images.Stdin, func(context.Context) (io.ReadCloser, error) { return io.NopCloser(r), nil }), nil
 	}
 	read := sync.OnceValues(func() ([]byte, error) { return imagefile.Shown.Read(r, -1) })
-	return part{name: stdinName, count: 1, all: func(context.Context) iter.Seq2[Item, error] {
-		return func(yield func(Item, error) bool) {
+	return images.Part{Name: images.Stdin, Count: 1, All: func(context.Context) iter.Seq2[images.Item, error] {
+		return func(yield func(images.Item, error) bool) {
 			data, err := read()
-			yield(Of("-", -1, data), err)
+			yield(images.Of("-", -1, data), err)
 		}
 	}}, nil
 }
@@ -47,28 +46,28 @@ func looksLikeTar(head []byte) bool {
 }
 
 // tarPart returns a part with the images of a tar file, unlabelled and in the file's order.
-func tarPart(name string, open func(context.Context) (io.ReadCloser, error)) part {
-	return part{name: name, count: -1, all: func(ctx context.Context) iter.Seq2[Item, error] {
-		return func(yield func(Item, error) bool) {
+func tarPart(name string, open func(context.Context) (io.ReadCloser, error)) images.Part {
+	return images.Part{Name: name, Count: -1, All: func(ctx context.Context) iter.Seq2[images.Item, error] {
+		return func(yield func(images.Item, error) bool) {
 			f, err := open(ctx)
 			if err != nil {
-				yield(Item{}, err)
+				yield(images.Item{}, err)
 				return
 			}
 			defer f.Close()
-			n, err := entries(ctx, f, func(i Item) bool { return yield(i, nil) })
+			n, err := entries(ctx, f, func(i images.Item) bool { return yield(i, nil) })
 			if err == nil && n == 0 {
-				err = ErrNone
+				err = images.ErrNone
 			}
 			if err != nil {
-				yield(Item{}, err)
+				yield(images.Item{}, err)
 			}
 		}
 	}}
 }
 
 // entries gives a tar file's images to take until that is false, and counts them. It returns no error when take ended it.
-func entries(ctx context.Context, f io.Reader, take func(Item) bool) (n int, err error) {
+func entries(ctx context.Context, f io.Reader, take func(images.Item) bool) (n int, err error) {
 	r, err := archive.Unpack(f)
 	if err != nil {
 		return 0, err
@@ -93,7 +92,7 @@ func entries(ctx context.Context, f io.Reader, take func(Item) bool) (n int, err
 			return n, fmt.Errorf("%s: %w", h.Name, err)
 		}
 		n++
-		if !take(Item{Name: h.Name, Label: -1, read: func(context.Context) ([]byte, error) { return data, err }}) {
+		if !take(images.Item{Name: h.Name, Label: -1, Load: func(context.Context) ([]byte, error) { return data, err }}) {
 			return n, nil
 		}
 	}

@@ -1,4 +1,4 @@
-package images
+package argument
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"os"
 	"path"
 	"path/filepath"
@@ -15,8 +16,12 @@ import (
 	"pupil/augment/filetype"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/glob"
+	"pupil/internal/data/imagefile"
+	"pupil/internal/data/images"
+	"pupil/internal/data/intake"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/source"
+	"pupil/internal/data/spelling"
 	"pupil/internal/data/target"
 	"pupil/storage/buckets"
 	"pupil/storage/location"
@@ -29,15 +34,15 @@ type Options struct {
 	Say        func(line string) // gets what was understood
 	Test       bool              // of several splits, take the one to measure with
 	Known      []string          // a model's classes, whose spelling replaces that of the labels
-	Groups     *string           // the rule of dataset.Parts.UseGroups; nil: they are detected in silence, for the margin of a score
+	Groups     *string           // the rule of intake.UseGroups; nil: they are detected in silence, for the margin of a score
 }
 
-// OpenLabelled is Open with the classes that dataset.OpenParts finds in folders and archives. Unless the options ask for all images, only one
+// OpenLabelled is Open with the classes that intake.OpenParts finds in folders and archives. Unless the options ask for all images, only one
 // of several splits is taken. The set must be closed.
-func OpenLabelled(ctx context.Context, args []string, stdin io.Reader, o Options) (_ *Set, err error) {
+func OpenLabelled(ctx context.Context, args []string, stdin io.Reader, o Options) (_ *images.Set, err error) {
 	o.Shown, o.Scored = true, true
 	r := reader{Options: o, stdin: stdin, alone: len(args) == 1}
-	s, err := openEach(args, func(arg string) (part, error) {
+	s, err := openEach(args, func(arg string) (images.Part, error) {
 		p, err := r.open(ctx, arg)
 		return r.forTask(p), err
 	})
@@ -47,12 +52,9 @@ func OpenLabelled(ctx context.Context, args []string, stdin io.Reader, o Options
 	if o.Labels != "" && r.opened == nil {
 		o.Say("note: --labels is ignored: it applies to folders and archives, but not to single files or packed datasets")
 	}
-	s.opened, s.Task = r.opened, cmp.Or(o.Task, s.Task)
+	s.Opened, s.Task = r.opened, cmp.Or(o.Task, s.Task)
 	return s, nil
 }
-
-// Close removes what was unpacked to read the images.
-func (s *Set) Close() error { return s.opened.Close() }
 
 // reader opens the arguments of OpenLabelled.
 type reader struct {
@@ -62,11 +64,11 @@ type reader struct {
 	opened dataset.Parts
 }
 
-func (r *reader) open(ctx context.Context, arg string) (part, error) {
+func (r *reader) open(ctx context.Context, arg string) (images.Part, error) {
 	if !hasLayout(ctx, arg) {
 		return open(ctx, arg, r.stdin)
 	}
-	parts, err := dataset.OpenParts(ctx, arg, r.Options.Options)
+	parts, err := intake.OpenParts(ctx, arg, r.Options.Options)
 	if err != nil {
 		return r.withoutLayout(ctx, arg, errors.Unwrap(err))
 	}
@@ -86,11 +88,11 @@ func (r *reader) open(ctx context.Context, arg string) (part, error) {
 		r.Say(line)
 	}
 	if r.Groups != nil {
-		if err := parts.UseGroups(ctx, *r.Groups, r.Options.Options, r.Say); err != nil {
-			return part{}, err
+		if err := intake.UseGroups(ctx, parts, *r.Groups, r.Options.Options, r.Say); err != nil {
+			return images.Part{}, err
 		}
 	} else if len(parts[0].Classes) > 0 || targeted {
-		parts.DetectGroups(ctx, r.Options.Options, func(string) {})
+		intake.DetectGroups(ctx, parts, r.Options.Options, func(string) {})
 	}
 	return sourcePart(arg, r.choose(parts), r.Say)
 }
@@ -112,21 +114,21 @@ func (r *reader) choose(parts dataset.Parts) *dataset.Source {
 }
 
 // withoutLayout handles an argument whose layout was refused. Commands that learn nothing from the labels still get its images.
-func (r *reader) withoutLayout(ctx context.Context, arg string, refusal error) (part, error) {
+func (r *reader) withoutLayout(ctx context.Context, arg string, refusal error) (images.Part, error) {
 	if errors.Is(refusal, source.ErrEmpty) || errors.Is(refusal, source.ErrOneFile) {
-		return open(ctx, arg, r.stdin) // for its ErrNone, or as one image
+		return open(ctx, arg, r.stdin) // for its images.ErrNone, or as one image
 	}
 	if r.Loose && r.Labels == "" && filetype.Ending(below(arg)) != ".parquet" {
 		if p, err := open(ctx, arg, r.stdin); err == nil {
 			instead := "without labels"
-			if len(p.classes) > 0 && target.KindOf(r.Task).ByClass {
+			if len(p.Classes) > 0 && target.KindOf(r.Task).ByClass {
 				instead = "with its top folders as classes"
 			}
 			r.Say(fmt.Sprintf("note: %s is read %s: %v", location.Redact(arg), instead, refusal))
 			return p, nil
 		}
 	}
-	return part{}, fmt.Errorf("images of %s: %w", location.Redact(arg), refusal)
+	return images.Part{}, fmt.Errorf("images of %s: %w", location.Redact(arg), refusal)
 }
 
 // hasLayout reports whether an argument may be a folder or a file of many images. A packed dataset is read directly, without listing its images.
@@ -155,7 +157,7 @@ func hasLayout(ctx context.Context, arg string) bool {
 }
 
 // sourcePart names the images of a source as Open would: by the argument, and their path below it.
-func sourcePart(arg string, s *dataset.Source, say func(string)) (part, error) {
+func sourcePart(arg string, s *dataset.Source, say func(string)) (images.Part, error) {
 	const most = 10 // images that are named as left out
 	for _, r := range s.Refused[:min(most, len(s.Refused))] {
 		say(fmt.Sprintf("left out: %s: %s", r.Origin, r.Reason))
@@ -164,15 +166,15 @@ func sourcePart(arg string, s *dataset.Source, say func(string)) (part, error) {
 		say(fmt.Sprintf("left out: %d more", len(s.Refused)-most))
 	}
 	if len(s.Images) == 0 {
-		return part{}, fmt.Errorf("%w below %s", ErrNone, location.Redact(arg))
+		return images.Part{}, fmt.Errorf("%w below %s", images.ErrNone, location.Redact(arg))
 	}
-	p := part{name: arg, classes: s.Classes, task: s.Task, count: len(s.Images), others: s.Others}
+	p := images.Part{Name: arg, Classes: s.Classes, Task: s.Task, Count: len(s.Images), Others: s.Others}
 	paths := pathsBelow(arg, s)
-	items := make([]Item, len(s.Images))
+	items := make([]images.Item, len(s.Images))
 	for i, m := range s.Images {
-		items[i] = Item{Name: m.Origin, Label: m.Label, Target: m.Target, Group: m.Group, Predicted: m.Predicted, read: func(ctx context.Context) ([]byte, error) {
+		items[i] = images.Item{Name: m.Origin, Label: m.Label, Target: m.Target, Group: m.Group, Predicted: m.Predicted, Load: func(ctx context.Context) ([]byte, error) {
 			data, err := m.Read(ctx)
-			return data, source.Reason(err)
+			return data, imagefile.Reason(err)
 		}}
 		switch {
 		case paths[i] == "":
@@ -186,9 +188,9 @@ func sourcePart(arg string, s *dataset.Source, say func(string)) (part, error) {
 	}
 	flat := !slices.ContainsFunc(paths, func(p string) bool { return p == "" || strings.Contains(p, "/") })
 	if info, err := os.Stat(arg); flat && (err != nil || info.IsDir()) {
-		p.folder = path.Base(filepath.ToSlash(s.Place))
+		p.Folder = path.Base(filepath.ToSlash(s.Place))
 	}
-	p.all = list(items)
+	p.All = images.List(items)
 	return p, nil
 }
 
@@ -213,61 +215,13 @@ func pathsBelow(arg string, s *dataset.Source) []string {
 	return paths
 }
 
-// Census says how many images each class has. It reads no image, but it goes through the set, which must know its Count.
-func (s *Set) Census(ctx context.Context) (string, error) {
-	counts := make([]int, len(s.Classes)+1)
-	for _, p := range s.parts {
-		if err := s.tally(ctx, p, counts); err != nil {
-			return "", err
-		}
-	}
-	return source.Census(s.Classes, counts[1:], counts[0]), nil
-}
-
-// tally adds the images of a part to counts, which are by label + 1.
-func (s *Set) tally(ctx context.Context, p part, counts []int) error {
-	if p.labels == nil {
-		for item, err := range p.all(ctx) {
-			if err != nil {
-				return err
-			}
-			counts[item.Label+1]++
-		}
-		return nil
-	}
-	labels, err := p.labels(ctx)
-	known := Match(p.classes, s.Classes)
-	for _, label := range labels {
-		if label >= 0 {
-			label = known[label]
-		}
-		counts[label+1]++
-	}
-	return err
-}
-
-// WithoutUnlabelled is the set without the images that are meant to have no label, and their number. Arguments that merely lack classes stay.
-func (s *Set) WithoutUnlabelled(ctx context.Context) (other *Set, dropped int, err error) {
-	other = s.Labelled()
-	counts := make([]int, len(s.Classes)+1)
-	for i, p := range s.parts {
-		if !s.decided(p) {
-			other.parts[i] = p
-		} else if err := s.tally(ctx, p, counts); err != nil {
-			return nil, 0, err
-		}
-	}
-	other.Count = max(-1, s.Count-counts[0])
-	return other, counts[0], nil
-}
-
 // Portraits returns the different names of the files where a set is one folder without classes, and these look like the names of several
 // identities, of which the folder's is none: anna.jpg and bert_1.jpg in people/.
-func (s *Set) Portraits(ctx context.Context) (names []string) {
-	if len(s.parts) != 1 || len(s.Classes) > 0 || s.parts[0].folder == "" {
+func Portraits(ctx context.Context, s *images.Set) (names []string) {
+	if len(s.Classes) > 0 || s.Folder() == "" {
 		return nil
 	}
-	folder, unnamed := strings.ToLower(source.ClassName(s.parts[0].folder)), 0
+	folder, unnamed := strings.ToLower(spelling.Class(s.Folder())), 0
 	for item := range s.All(ctx) {
 		name := source.NamedClass(filepath.ToSlash(item.Name))
 		if name == "" || strings.Contains(strings.ToLower(name), folder) {
@@ -283,4 +237,26 @@ func (s *Set) Portraits(ctx context.Context) (names []string) {
 		return nil
 	}
 	return names
+}
+
+// forTask drops a part's labels if they are for another task than the one that was asked for, as those of a packed dataset can be.
+func (r *reader) forTask(p images.Part) images.Part {
+	if target.KindOf(r.Task).ByClass || p.Task == r.Task {
+		return p
+	}
+	if !target.KindOf(p.Task).ByClass {
+		r.Say(fmt.Sprintf("note: %s is read without labels: they are for the task %.40q, not %s", location.Redact(p.Name), p.Task, r.Task))
+	}
+	all := p.All
+	p.Task, p.Classes, p.Labels = "", nil, nil
+	p.All = func(ctx context.Context) iter.Seq2[images.Item, error] {
+		return func(yield func(images.Item, error) bool) {
+			for item, err := range all(ctx) {
+				if item.Label, item.Target = -1, ""; !yield(item, err) {
+					return
+				}
+			}
+		}
+	}
+	return p
 }

@@ -1,4 +1,4 @@
-package images
+package argument
 
 import (
 	"context"
@@ -18,15 +18,42 @@ import (
 	"pupil/internal/data/glob"
 	"pupil/internal/data/heif"
 	"pupil/internal/data/imagefile"
+	"pupil/internal/data/images"
 	"pupil/internal/data/source"
+	"pupil/internal/data/spelling"
 	"pupil/storage"
 	"pupil/storage/archive"
 	"pupil/storage/buckets"
 	"pupil/storage/location"
 )
 
+// Open finds the images of arguments: "-" is standard input. What is not there, and an argument without images, is an
+// error. Only listings are read, but for standard input.
+func Open(ctx context.Context, args []string, stdin io.Reader) (*images.Set, error) {
+	return openEach(args, func(arg string) (images.Part, error) { return open(ctx, arg, stdin) })
+}
+
+func openEach(args []string, open func(arg string) (images.Part, error)) (*images.Set, error) {
+	if i := slices.Index(args, "-"); i >= 0 && slices.Contains(args[i+1:], "-") {
+		return nil, errors.New("standard input (-) is given twice")
+	}
+	args = expandContainers(args)
+	if len(args) == 0 {
+		return nil, fmt.Errorf("%w: the arguments match none", images.ErrNone)
+	}
+	s := &images.Set{}
+	for _, arg := range args {
+		p, err := open(arg)
+		if err != nil {
+			return nil, err
+		}
+		s.Add(p)
+	}
+	return s, nil
+}
+
 // open finds the images of one argument.
-func open(ctx context.Context, arg string, stdin io.Reader) (part, error) {
+func open(ctx context.Context, arg string, stdin io.Reader) (images.Part, error) {
 	switch {
 	case arg == "-":
 		return openStdin(stdin)
@@ -38,17 +65,17 @@ func open(ctx context.Context, arg string, stdin io.Reader) (part, error) {
 	info, err := os.Stat(arg)
 	switch {
 	case err != nil:
-		return part{}, fmt.Errorf("images: %w", err)
+		return images.Part{}, fmt.Errorf("images: %w", err)
 	case info.IsDir():
 		return openFolder(ctx, arg)
 	case isTar(arg):
 		return tarPart(arg, func(context.Context) (io.ReadCloser, error) { return os.Open(arg) }), nil
 	case !info.Mode().IsRegular():
-		return part{}, fmt.Errorf("%s is neither a file nor a folder; pipe it to standard input and pass - instead", arg)
+		return images.Part{}, fmt.Errorf("%s is neither a file nor a folder; pipe it to standard input and pass - instead", arg)
 	case isZip(arg):
 		return openZip(ctx, arg)
 	}
-	return part{name: arg, folder: folderOf(arg), count: 1, all: list([]Item{file(arg, arg, -1)})}, nil
+	return images.Part{Name: arg, Folder: folderOf(arg), Count: 1, All: images.List([]images.Item{file(arg, arg, -1)})}, nil
 }
 
 func isURL(arg string) bool {
@@ -87,17 +114,17 @@ func expandContainers(args []string) (expanded []string) {
 func mayBeImage(name string) bool { return IsImage(name) || filetype.Opaque(name) }
 
 // file is an image of the file system.
-func file(name, path string, label int) Item {
-	return Item{Name: name, Label: label, read: func(context.Context) ([]byte, error) { return imagefile.ReadFile(path, imagefile.Shown) }}
+func file(name, path string, label int) images.Item {
+	return images.Item{Name: name, Label: label, Load: func(context.Context) ([]byte, error) { return imagefile.ReadFile(path, imagefile.Shown) }}
 }
 
 // openGlob takes the files that match. As in a folder, it only counts those whose names show that they are no images.
-func openGlob(pattern string) (part, error) {
+func openGlob(pattern string) (images.Part, error) {
 	names, err := glob.Expand(pattern)
 	if err != nil {
-		return part{}, fmt.Errorf("%s: %w", pattern, err)
+		return images.Part{}, fmt.Errorf("%s: %w", pattern, err)
 	}
-	var items []Item
+	var items []images.Item
 	others := map[string]int{}
 	for _, name := range names {
 		if !mayBeImage(name) {
@@ -107,42 +134,42 @@ func openGlob(pattern string) (part, error) {
 		}
 	}
 	if len(items) == 0 {
-		return part{}, fmt.Errorf("%w: %s", ErrNone, strings.Join(append([]string{"no file matches " + pattern}, source.Unread(others)...), "; "))
+		return images.Part{}, fmt.Errorf("%w: %s", images.ErrNone, strings.Join(append([]string{"no file matches " + pattern}, source.Unread(others)...), "; "))
 	}
-	return part{name: pattern, folder: folderOf(pattern), count: len(items), others: others, all: list(items)}, nil
+	return images.Part{Name: pattern, Folder: folderOf(pattern), Count: len(items), Others: others, All: images.List(items)}, nil
 }
 
 // openFolder takes a packed dataset, or the images below a folder.
-func openFolder(ctx context.Context, folder string) (part, error) {
+func openFolder(ctx context.Context, folder string) (images.Part, error) {
 	if _, err := os.Stat(filepath.Join(folder, dataset.ManifestKey)); err == nil {
 		url, err := location.FromPath(folder)
 		if err != nil {
-			return part{}, err
+			return images.Part{}, err
 		}
 		b, err := buckets.Open(ctx, url)
 		if err != nil {
-			return part{}, err
+			return images.Part{}, err
 		}
 		return openDataset(ctx, folder, b)
 	}
 	found, err := source.List(ctx, folder)
 	if err != nil {
-		return part{}, fmt.Errorf("images of %s: %w", folder, err)
+		return images.Part{}, fmt.Errorf("images of %s: %w", folder, err)
 	}
 	if len(found.Refused) > 0 {
-		return part{}, fmt.Errorf("images of %s: %s: %s", folder, found.Refused[0].Origin, found.Refused[0].Reason)
+		return images.Part{}, fmt.Errorf("images of %s: %s: %s", folder, found.Refused[0].Origin, found.Refused[0].Reason)
 	}
-	return sorted(folder, filepath.Base(absolute(folder)), found, func(f source.File, label int) Item {
+	return sorted(folder, filepath.Base(absolute(folder)), found, func(f source.File, label int) images.Item {
 		full := filepath.Join(folder, filepath.FromSlash(f.Path))
 		return file(full, full, label)
 	})
 }
 
 // openURL takes an object, those that match a pattern, a packed dataset, or the images below a prefix.
-func openURL(ctx context.Context, address string) (part, error) {
+func openURL(ctx context.Context, address string) (images.Part, error) {
 	parent, base, err := location.Split(address)
 	if err != nil {
-		return part{}, err
+		return images.Part{}, err
 	}
 	if strings.EqualFold(path.Ext(base), ".zip") {
 		return openZip(ctx, address)
@@ -161,13 +188,13 @@ func openURL(ctx context.Context, address string) (part, error) {
 	if !IsImage(base) && !isTar(base) && pattern == "" {
 		b, err := buckets.Open(ctx, address)
 		if err != nil {
-			return part{}, err
+			return images.Part{}, err
 		}
 		return openBucket(ctx, address, b)
 	}
 	b, err := buckets.Open(ctx, parent)
 	if err != nil {
-		return part{}, err
+		return images.Part{}, err
 	}
 	name := below(address)
 	switch {
@@ -176,7 +203,7 @@ func openURL(ctx context.Context, address string) (part, error) {
 	case isTar(base):
 		return tarPart(name, func(ctx context.Context) (io.ReadCloser, error) { return b.Get(ctx, base, 0, -1) }), nil
 	}
-	return part{name: name, folder: path.Base(below(parent)), count: 1, all: list([]Item{object(b, name, base, -1)})}, nil
+	return images.Part{Name: name, Folder: path.Base(below(parent)), Count: 1, All: images.List([]images.Item{object(b, name, base, -1)})}, nil
 }
 
 // below is a URL without what follows its path, for the names of what is there.
@@ -185,33 +212,33 @@ func below(address string) string {
 	return strings.TrimSuffix(name, "/")
 }
 
-func openBucket(ctx context.Context, address string, b storage.Bucket) (part, error) {
+func openBucket(ctx context.Context, address string, b storage.Bucket) (images.Part, error) {
 	switch r, err := b.Get(ctx, dataset.ManifestKey, 0, 0); {
 	case err == nil:
 		if err := r.Close(); err != nil {
-			return part{}, fmt.Errorf("images: %w", err)
+			return images.Part{}, fmt.Errorf("images: %w", err)
 		}
 		return openDataset(ctx, address, b)
 	case !errors.Is(err, storage.ErrNotFound):
-		return part{}, fmt.Errorf("images: %w", err)
+		return images.Part{}, fmt.Errorf("images: %w", err)
 	}
 	found, err := source.List(ctx, address)
 	if err != nil {
-		return part{}, fmt.Errorf("images: %w", err)
+		return images.Part{}, fmt.Errorf("images: %w", err)
 	}
-	return sorted(address, path.Base(below(address)), found, func(f source.File, label int) Item {
-		return Item{Name: below(address) + "/" + f.Path, Label: label, read: f.Read}
+	return sorted(address, path.Base(below(address)), found, func(f source.File, label int) images.Item {
+		return images.Item{Name: below(address) + "/" + f.Path, Label: label, Load: f.Read}
 	})
 }
 
 // openZip takes the images of a zip archive.
-func openZip(ctx context.Context, place string) (part, error) {
+func openZip(ctx context.Context, place string) (images.Part, error) {
 	found, err := source.List(ctx, place)
 	if err != nil {
-		return part{}, fmt.Errorf("images of %s: %w", place, err)
+		return images.Part{}, fmt.Errorf("images of %s: %w", place, err)
 	}
-	return sorted(place, "", found, func(f source.File, label int) Item {
-		return Item{Name: below(place) + "/" + f.Path, Label: label, read: f.Read}
+	return sorted(place, "", found, func(f source.File, label int) images.Item {
+		return images.Item{Name: below(place) + "/" + f.Path, Label: label, Load: f.Read}
 	})
 }
 
@@ -227,15 +254,15 @@ func isZip(name string) bool {
 	return err == nil && archive.IsZip(head)
 }
 
-func openMatches(ctx context.Context, address string, b storage.Bucket, pattern string) (part, error) {
+func openMatches(ctx context.Context, address string, b storage.Bucket, pattern string) (images.Part, error) {
 	if err := glob.Check(pattern); err != nil {
-		return part{}, fmt.Errorf("%s: %w", address, err)
+		return images.Part{}, fmt.Errorf("%s: %w", address, err)
 	}
 	objects, err := b.List(ctx, pattern[:strings.IndexAny(pattern, "*?[")])
 	if err != nil {
-		return part{}, fmt.Errorf("images: %w", err)
+		return images.Part{}, fmt.Errorf("images: %w", err)
 	}
-	var items []Item
+	var items []images.Item
 	others := map[string]int{}
 	for _, o := range objects {
 		if ok := glob.Match(pattern, o.Key); ok && !mayBeImage(o.Key) {
@@ -245,18 +272,18 @@ func openMatches(ctx context.Context, address string, b storage.Bucket, pattern 
 		}
 	}
 	if len(items) == 0 {
-		return part{}, fmt.Errorf("%w: no object matches %s", ErrNone, address)
+		return images.Part{}, fmt.Errorf("%w: no object matches %s", images.ErrNone, address)
 	}
-	p := part{name: address, count: len(items), others: others, all: list(items)}
+	p := images.Part{Name: address, Count: len(items), Others: others, All: images.List(items)}
 	if !strings.Contains(pattern, "/") && !strings.Contains(pattern, "**") {
-		p.folder = path.Base(b.URL())
+		p.Folder = path.Base(b.URL())
 	}
 	return p, nil
 }
 
 // object is an image of a bucket, without a label. size is -1 where it is not known.
-func object(b storage.Bucket, name, key string, size int64) Item {
-	return Item{Name: name, Label: -1, read: func(ctx context.Context) ([]byte, error) {
+func object(b storage.Bucket, name, key string, size int64) images.Item {
+	return images.Item{Name: name, Label: -1, Load: func(ctx context.Context) ([]byte, error) {
 		r, err := b.Get(ctx, key, 0, -1)
 		if err != nil {
 			return nil, err
@@ -284,30 +311,30 @@ func absolute(name string) string {
 }
 
 // sorted makes a part of the images below a folder, which has a name. Folders are classes when every image is in one.
-func sorted(where, folder string, found *source.Listing, item func(f source.File, label int) Item) (part, error) {
+func sorted(where, folder string, found *source.Listing, item func(f source.File, label int) images.Item) (images.Part, error) {
 	if len(found.Images) == 0 {
-		return part{}, fmt.Errorf("%w below %s", ErrNone, strings.Join(append([]string{where}, source.Unread(found.Others)...), "; "))
+		return images.Part{}, fmt.Errorf("%w below %s", images.ErrNone, strings.Join(append([]string{where}, source.Unread(found.Others)...), "; "))
 	}
-	p := part{name: where, count: len(found.Images), others: found.Others}
+	p := images.Part{Name: where, Count: len(found.Images), Others: found.Others}
 	inside := !slices.ContainsFunc(found.Images, func(f source.File) bool { return !strings.Contains(f.Path, "/") })
 	labels := map[string]int{}
-	items := make([]Item, len(found.Images))
+	items := make([]images.Item, len(found.Images))
 	for i, f := range found.Images {
 		label := -1
 		if inside {
 			folder, _, _ := strings.Cut(f.Path, "/")
-			class := source.ClassName(folder)
+			class := spelling.Class(folder)
 			var known bool
 			if label, known = labels[class]; !known {
-				label = len(p.classes)
-				labels[class], p.classes = label, append(p.classes, class)
+				label = len(p.Classes)
+				labels[class], p.Classes = label, append(p.Classes, class)
 			}
 		}
 		items[i] = item(f, label)
 	}
-	p.all = list(items)
+	p.All = images.List(items)
 	if !slices.ContainsFunc(found.Images, func(f source.File) bool { return strings.Contains(f.Path, "/") }) {
-		p.folder = folder
+		p.Folder = folder
 	}
 	return p, nil
 }
@@ -316,3 +343,11 @@ func sorted(where, folder string, found *source.Listing, item func(f source.File
 func IsImage(name string) bool { return filetype.Picture(name) || heif.Named(name) }
 
 func isTar(name string) bool { return source.IsTar(name) }
+
+func openDataset(ctx context.Context, name string, b storage.Bucket) (images.Part, error) {
+	d, err := dataset.Open(ctx, b)
+	if err != nil {
+		return images.Part{}, err
+	}
+	return images.PartOf(name, d), nil
+}
