@@ -19,6 +19,7 @@ import (
 	"pupil/internal/model/inference"
 	"pupil/internal/task"
 	"pupil/internal/task/comparison"
+	"pupil/internal/task/overlay"
 	"pupil/worker/evaluation/report"
 )
 
@@ -47,6 +48,7 @@ type Entrant struct {
 	predictor *model.Predictor // nil: only its features count
 	side      *comparison.Side
 	byTeacher float64 // the share of the images that a cascade's teacher has answered
+	overlaid  bool    // its predictions are drawn over their images
 }
 
 // Measured is what Alone prints as JSON.
@@ -106,6 +108,7 @@ func (t *Trial) answer(ctx context.Context, e *Entrant, test *testSet) error {
 	}
 	side, observe := evaluate.Observe(e.predictor)
 	s, err := t.Score(ctx, e.predictor, test.Set, model.StreamConfig{}, func(a model.Answer) error {
+		_, e.overlaid = a.Prediction.(overlay.Subject)
 		a.Given = test.renamed(a.Given)
 		return observe(a)
 	})
@@ -162,8 +165,8 @@ func (t *Trial) illustrate(ctx context.Context, galleries []report.Gallery, set 
 			shown[m.Name], names[m.Name] = &g.Images[i], true
 		}
 	}
-	if set = set.Only(names); entrants[0].Model.Dense() {
-		return t.overlay(ctx, shown, set, entrants)
+	if set = set.Only(names); entrants[0].overlaid {
+		return t.drawOverlays(ctx, shown, set, entrants)
 	}
 	for item, err := range set.All(ctx) {
 		if err != nil {
@@ -176,7 +179,8 @@ func (t *Trial) illustrate(ctx context.Context, galleries []report.Gallery, set 
 	return nil
 }
 
-func (t *Trial) overlay(ctx context.Context, shown map[string]*evaluate.Mistake, set *images.Set, entrants []*Entrant) error {
+// drawOverlays is illustrate for masks and boxes.
+func (t *Trial) drawOverlays(ctx context.Context, shown map[string]*evaluate.Mistake, set *images.Set, entrants []*Entrant) error {
 	c := t.Aside()
 	c.Encoded = true
 	for i, e := range slices.Backward(entrants) { // The label has the colours of the last model, which is the new one.

@@ -223,26 +223,28 @@ func (e *Entrant) cost() (Cost, error) {
 	return Cost{e.Name, c.Milliseconds + e.byTeacher*teacher.Milliseconds, c.Megabytes + teacher.Megabytes}, nil
 }
 
-// advice says which model to ship. Of two that seem equally good, that is one that is clearly cheaper in time or size, and no dearer in the other.
-// A proviso names the flag with which the new model was measured, if that is not its default.
+// advice says which model to ship. If neither is clearly better, that is one that is much cheaper in time or size and not much dearer in the other, or
+// else the one that is ahead. A proviso names the flag with which the new model was measured, if that is not its default.
 func (r *Compared) advice(proviso string) string {
-	const clearly = 1.5 // times
-	switch r.Verdict {
-	case comparison.Better:
-		return "Ship " + r.New.Model + proviso + "."
-	case comparison.Worse:
-		return "Keep " + r.Old.Model + "."
+	const much = 1.5 // times
+	ship, keep := "Ship "+r.New.Model+proviso, "Keep "+r.Old.Model
+	time, size := r.New.Milliseconds/r.Old.Milliseconds, r.New.Megabytes/r.Old.Megabytes
+	cheaper, dearer := min(time, size) < 1/much, max(time, size) > much
+	switch {
+	case r.Verdict == comparison.Better:
+		return ship + "."
+	case r.Verdict == comparison.Worse:
+		return keep + "."
+	case cheaper && !dearer:
+		return ship + ": it is much cheaper, and not clearly worse."
+	case dearer && !cheaper:
+		return keep + ": it is much cheaper, and not clearly worse."
+	case r.Ahead() > 0:
+		return ship + ": it is ahead, though not clearly."
+	case r.Ahead() < 0:
+		return keep + ": it is ahead, though not clearly."
 	}
-	advice := "Either will do, as far as these images show."
-	for _, pair := range [][2]Cost{{r.New, r.Old}, {r.Old, r.New}} {
-		faster, smaller := pair[1].Milliseconds/pair[0].Milliseconds, pair[1].Megabytes/pair[0].Megabytes
-		if faster > clearly && smaller > 1/clearly {
-			advice = "As far as these images show, ship " + pair[0].Model + ", which is faster."
-		} else if smaller > clearly && faster > 1/clearly {
-			advice = "As far as these images show, ship " + pair[0].Model + ", which is smaller."
-		}
-	}
-	return advice
+	return "Either will do."
 }
 
 // heading says what the table is about.

@@ -3,6 +3,7 @@ package comparison_test
 import (
 	"fmt"
 	"math"
+	"strings"
 	"testing"
 
 	"pupil/internal/base/random"
@@ -134,5 +135,28 @@ func TestGroupsMatter(t *testing.T) {
 	w := world{task: classes.Task{}, answer: classified(3), images: 150, size: 10, hidden: true}
 	if equal := w.verdicts(t, 30, 0.7); equal[comparison.Undecided] > 25 {
 		t.Errorf("without their groups, equal models should often seem different, but get %v", equal)
+	}
+}
+
+// The interval of a large difference holds the true one, and is not much wider than it needs to be.
+func TestLargeDifferenceHasATightInterval(t *testing.T) {
+	t.Parallel()
+	const trials, images, difference = 100, 60, 0.8
+	covered, widest := 0, 0.0
+	for trial := range uint64(trials) {
+		luck, old := random.New(random.PurposeTest, trial), []byte(strings.Repeat("a", images))
+		for i := range old {
+			if luck.Float64() < difference {
+				old[i] = 'b'
+			}
+		}
+		right := strings.Repeat("a", images)
+		all := comparison.Of(letters(t, "ab", right, string(old)), letters(t, "ab", right, right)).All
+		if widest = max(widest, all.Margin); math.Abs(all.New-all.Old-difference) <= all.Margin {
+			covered++
+		}
+	}
+	if covered < 93 || widest > 0.16 {
+		t.Errorf("%d of %d intervals hold, and the widest is ± %.3f", covered, trials, widest)
 	}
 }

@@ -13,6 +13,8 @@ type estimate struct {
 	terms []term
 
 	sizes, squares float64 // the sums of the blocks' contributions, without their signs and squared
+	spread         float64 // that of their squared distances from their shares of the whole difference
+	blocks         int     // that have any of the row's images
 }
 
 // pair has the readings of the old and the new model for the same images.
@@ -27,23 +29,35 @@ func (p pair) difference(t term) (difference float64, count int) {
 // add takes the contribution of a block to the difference, given the readings with and without it. Where a term is a mean over images, that is the sum of
 // the block's own differences, divided by the number of all images. For other terms it is the jackknife's pseudo-value, on the same scale.
 func (e *estimate) add(all, rest pair) {
-	contribution := 0.0
+	var contribution, distance float64
+	present := 0
 	for _, t := range e.terms {
 		whole, n := all.difference(t)
 		part, m := rest.difference(t)
 		contribution += (whole - float64(part*share(m, n))) / float64(len(e.terms))
+		distance += (whole - part) * share(m, n) / float64(len(e.terms))
+		present = max(present, min(1, n-m))
 	}
 	e.sizes, e.squares = e.sizes+math.Abs(contribution), e.squares+float64(contribution*contribution)
+	e.spread, e.blocks = e.spread+float64(distance*distance), e.blocks+present
 }
 
-// margin is half the 95% interval of the difference. If the models are equally good, each block's contribution is as likely to have the other sign, so
+// margin is half the 95% interval of a difference. If the models are equally good, each block's contribution is as likely to have the other sign, so
 // their squares add up to the variance. One typical contribution is added as a correction for continuity. For the accuracy on single images this is
-// McNemar's test with Edwards' correction (1948), and for groups it is that of Durkalski et al. (2003), weighted by their sizes.
-func (e *estimate) margin() float64 {
+// McNemar's test with Edwards' correction (1948).
+//
+// That variance grows with the difference itself. Once this is beyond chance, its margin therefore follows from how the blocks vary around it.
+func (e *estimate) margin(difference float64) float64 {
 	if e.sizes == 0 {
 		return 0
 	}
-	return float64(1.96*math.Sqrt(e.squares)) + e.squares/e.sizes
+	step := e.squares / e.sizes
+	chance := float64(1.96*math.Sqrt(e.squares)) + step
+	if math.Abs(difference) <= chance {
+		return chance
+	}
+	freedom := float64(max(1, e.blocks-1))
+	return min(chance, float64((1.96+3/freedom)*math.Sqrt(e.spread*(freedom+1)/freedom))+step) // The first factor is close to Student's quantile.
 }
 
 // complete gives the estimates' rows their figures and margins.
@@ -56,7 +70,8 @@ func complete(estimates []*estimate, old, updated *sample, blocks int) {
 		}
 	}
 	for _, e := range estimates {
-		e.row.Old, e.row.New, e.row.Margin = mean(e.terms, all.old), mean(e.terms, all.updated), e.margin()
+		e.row.Old, e.row.New = mean(e.terms, all.old), mean(e.terms, all.updated)
+		e.row.Margin = e.margin(e.row.New - e.row.Old)
 	}
 }
 

@@ -187,8 +187,9 @@ func (t *Table) Findings(noun string) (findings []string) {
 	add(fallen != nil && t.Verdict != Worse, "It has clearly lost on %s.", task.Some(fallen, listed))
 	add(short != nil, "Its recall of %s is lower than wanted, though chance could explain that.", task.Some(short, listed))
 	add(missed != nil, "Both clearly miss the wanted recall of %s; pupil calibrate sets it from images like these.", task.Some(missed, listed))
-	if auc, has := t.auc(); has && t.Recalls == nil && t.verdictOf(auc) != Undecided && t.verdictOf(auc) != t.Verdict {
-		add(true, "Its AUC is clearly %s, so the two differ in their thresholds too; --min-recall compares them at the recall that you need.", t.verdictOf(auc))
+	if auc, has := t.auc(); has && t.verdictOf(auc) != Undecided && t.verdictOf(auc) != t.Verdict {
+		add(t.Recalls == nil, "Its AUC is clearly %s, so the two differ in their thresholds too; --min-recall compares them at the recall that you need.", t.verdictOf(auc))
+		add(t.Recalls != nil, "Its AUC is clearly %s, so at another recall the result may differ.", t.verdictOf(auc))
 	}
 	return append(findings, t.Conclusion(noun))
 }
@@ -199,10 +200,11 @@ func (t *Table) Conclusion(noun string) string {
 	old, updated := figure(t.Task, r.Measure, r.Old), figure(t.Task, r.Measure, r.New)
 	reason := fmt.Sprintf("%s %s against %s (%s)", t.name(r), updated, old, t.change(r))
 	switch {
-	case r.Measure == Recall && t.Verdict == Worse:
-		reason = fmt.Sprintf("it finds %s of %s against %s, which clearly misses the wanted recall", updated, plain.Text(r.Class), old)
 	case r.Measure == Recall:
-		reason = fmt.Sprintf("it finds %s of %s against %s, and the old one clearly misses the wanted recall", updated, plain.Text(r.Class), old)
+		w := t.Recalls[slices.IndexFunc(t.Recalls, func(w Wanted) bool { return w.Class == r.Class })]
+		alarms, misses := t.line("", w.FalseAlarms), map[string]string{Worse: "it", Better: "the old one"}[t.Verdict]
+		reason = fmt.Sprintf("%s clearly misses the wanted recall of %s. The new one finds %s against %s, with %s of %s against %s",
+			misses, plain.Text(r.Class), updated, old, t.name(w.FalseAlarms), alarms.New, alarms.Old)
 	case r.Old == r.New && r.Margin == 0:
 		return fmt.Sprintf("Neither is better on these images: %s %s for both.", t.name(r), old)
 	case t.Verdict == Undecided:

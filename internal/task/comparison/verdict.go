@@ -1,6 +1,7 @@
 package comparison
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -16,6 +17,9 @@ func (t *Table) gain(r Row) float64 {
 	}
 	return r.New - r.Old
 }
+
+// Ahead returns 1 if the new model is ahead in the leading row, -1 if the old one is, and else 0, whether or not chance could explain that.
+func (t *Table) Ahead() int { return cmp.Compare(t.gain(t.Lead), 0) }
 
 // verdictOf is what a row alone says.
 func (t *Table) verdictOf(r Row) string {

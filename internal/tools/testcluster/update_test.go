@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/task/comparison"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 )
@@ -152,6 +153,24 @@ func TestUpdateOfFewLabels(t *testing.T) {
 	}
 	if s = u.do("update job few/test/4 --unlabelled many --set steps=2"); s.Init.Update.New != 870 || s.Init.Update.Known != 10 {
 		t.Errorf("more unlabelled images: %+v", s.Init.Update)
+	}
+}
+
+// TestUpdateAtARecall: false alarms lead the comparison of an update, and eval --against takes the runs' groups and recall by itself.
+func TestUpdateAtARecall(t *testing.T) {
+	t.Parallel()
+	u := updater{t, clothes(t, 40)}
+	u.move("few/train/1", "trousers/1")
+	u.do(`train few/train shop --teacher none --min-recall 6=0.5 --groups (\d\d)\.png` + tinyStudent)
+	c := u.do("update shop trousers").Comparison
+	if len(c.Recalls) != 1 || c.Lead.Measure != comparison.FalseAlarms || min(c.Recalls[0].Recall.Old, c.Recalls[0].Recall.New) < 0.5 {
+		t.Error(c.Text())
+	}
+	worker := testcluster.Build(t).Worker
+	expect(t, string(runIn(t, u.folder, worker, "eval shop-2 --against shop-2 --test few/test")),
+		`in \d+ groups that neither has learned`, `of groups that a model has learned`, `Neither is better on these images: false alarms`)
+	if text := string(runIn(t, u.folder, worker, "eval shop-2")); !strings.Contains(text, "Held-out recall of 6: ") || strings.Contains(text, "k-NN") {
+		t.Error(text)
 	}
 }
 
