@@ -14,6 +14,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
 	"pupil/internal/base/usage"
+	"pupil/internal/data/argument"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/images"
 	"pupil/internal/data/partition"
@@ -77,7 +78,7 @@ func (t *Trial) openTest(ctx context.Context, args []string, entrants ...*Entran
 	if err != nil {
 		return nil, err
 	}
-	o, labels := images.Options{Options: source.Options{Loose: true}, GuessNames: true, Test: true}, t.Labels
+	o, labels := argument.Options{Options: source.Options{Loose: true}, GuessNames: true, Test: true}, t.Labels
 	for _, e := range slices.Backward(entrants) {
 		if e.predictor != nil {
 			labels.Task, o.Known = e.predictor.Task().Name(), append(o.Known, e.predictor.Classifier.Classes...)
@@ -147,7 +148,7 @@ func (p *past) groups(ctx context.Context, rule string) (known map[string]bool, 
 	for _, s := range p.students {
 		found := false
 		for _, d := range s.datasets {
-			groups, err := d.GroupsBy(ctx, rule)
+			groups, err := groupsBy(ctx, d, rule)
 			if err != nil {
 				return nil, nil, fmt.Errorf("the images of %s: %w", s.name, err)
 			}
@@ -160,6 +161,16 @@ func (p *past) groups(ctx context.Context, rule string) (known map[string]bool, 
 		}
 	}
 	return known, unknown, nil
+}
+
+// groupsBy returns a dataset's groups by a rule, which may be another than it was packed with. It returns nil if the images' names do not tell them.
+func groupsBy(ctx context.Context, d *dataset.Dataset, rule string) ([]string, error) {
+	if rule == "" || rule == d.Manifest().Groups {
+		return d.Groups(ctx)
+	}
+	names, err := d.Names(ctx)
+	groups, _ := source.MatchGroups(names, rule) // The rule may be a column.
+	return groups, err
 }
 
 // candidate is a labelled test image.

@@ -38,17 +38,6 @@ func (d *Dataset) Groups(ctx context.Context) (groups []string, err error) {
 	return groups, err
 }
 
-// GroupsBy is Groups for a rule, which may be another than the images were packed with. It returns nil if their names do not tell their groups by that.
-func (d *Dataset) GroupsBy(ctx context.Context, rule string) ([]string, error) {
-	if rule == "" || rule == d.manifest.Groups {
-		return d.Groups(ctx)
-	}
-	var names []string
-	err := d.each(ctx, func(e entry) { names = append(names, e.Name) })
-	groups, _ := source.MatchGroups(names, rule) // The rule may be a column.
-	return groups, err
-}
-
 // Shared counts the images of another dataset whose groups also have images in this one.
 func (d *Dataset) Shared(ctx context.Context, other *Dataset) (images int, err error) {
 	own := map[string]bool{}
