@@ -52,7 +52,7 @@ func TestAgainstStopsAWorseModel(t *testing.T) {
 	if c := r.Classes[1]; r.Verdict != comparison.Worse || r.Images != 30 || c.Class != "Bag" || c.Old != bags || c.New != 0 || r.Advice != "Keep "+teacher+"." {
 		t.Errorf("%+v%s", r, r.Text())
 	}
-	if r.Old.Megabytes != r.New.Megabytes || r.Old.Megabytes == 0 || r.New.Milliseconds == 0 || len(r.Changes) != r.Changed {
+	if r.Old.Megabytes != r.New.Megabytes || r.Old.Megabytes == 0 || r.New.Milliseconds != r.Old.Milliseconds || len(r.Changes) != r.Changed {
 		t.Errorf("%+v", r)
 	}
 	if html := read(t, page); bytes.Count(html, []byte("<img")) != r.Changed || !bytes.Contains(html, []byte("Bag → Sneaker")) {

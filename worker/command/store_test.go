@@ -100,7 +100,7 @@ func onStore(t *testing.T, server *teststore.Server) {
 	if got, want := run("inspect", nil, there), run("inspect", nil, here); got != want {
 		t.Errorf("inspect: %q, want %q", got, want)
 	}
-	if got := run("eval", nil, there, "--train", album, "--test", server.Upload(t, squaresAt(t, 8), "new"), "--corruptions=false"); !strings.Contains(got, "retrieval") {
+	if got := run("eval", nil, there, "--train", album, "--test", server.Upload(t, squaresAt(t, 8), "new"), "--full", "--corruptions=false"); !strings.Contains(got, "retrieval") {
 		t.Errorf("eval: %q", got)
 	}
 	for _, file := range []string{"x.onnx", "x.safetensors"} {

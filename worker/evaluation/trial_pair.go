@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -204,7 +205,17 @@ func costs(old, updated *Entrant) (was, is Cost, err error) {
 			best[round%2] = c
 		}
 	}
+	if best[0].Megabytes == best[1].Megabytes && reflect.DeepEqual(old.work(), updated.work()) { // Any difference is noise.
+		best[0].Milliseconds = min(best[0].Milliseconds, best[1].Milliseconds)
+		best[1].Milliseconds = best[0].Milliseconds
+	}
 	return best[0], best[1], nil
+}
+
+// work lists what the time of a model depends on.
+func (e *Entrant) work() []any {
+	c := e.Model.Config
+	return []any{c.Config, c.Resize, c.Aspect, c.Int8, e.Model.State.Ranges == nil, e.byTeacher}
 }
 
 func (e *Entrant) cost() (Cost, error) {

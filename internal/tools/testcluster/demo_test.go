@@ -63,7 +63,7 @@ func TestWholeJob(t *testing.T) {
 
 	page := filepath.Join(t.TempDir(), "report.html")
 	var compared report.Report
-	testfile.JSON(t, []byte(worker(t, "eval", folder, "--html", page, "--corruptions=false", "--json")), &compared)
+	testfile.JSON(t, []byte(worker(t, "eval", folder, "--full", "--html", page, "--corruptions=false", "--json")), &compared)
 	if n := compared.Networks; len(n) != 2 || n[0].Role != "student" || n[1].Role != "teacher" || n[0].Measures.KNN[1].Top1 != trained ||
 		n[1].Measures.KNN[1].Top1 != teacher {
 		t.Errorf("worker eval --html: %+v", n)
