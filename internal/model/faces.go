@@ -12,6 +12,22 @@ import (
 // faceBatch is how many faces of a photograph go through the network at once.
 const faceBatch = 4
 
+// ExpectsFaces reports whether the model is to get aligned faces. The head, which may be nil, decides that, or else the model's landmarks.
+func (m *Model) ExpectsFaces(h *Head) bool {
+	if h != nil {
+		return h.Faces
+	}
+	return len(m.Config.Landmarks) > 0 && !m.Dense()
+}
+
+// Landmarks are the points that faces are aligned to: the model's own, or else those of ArcFace.
+func (m *Model) Landmarks() [5][2]float64 {
+	if len(m.Config.Landmarks) > 0 {
+		return [5][2]float64(m.Config.Landmarks)
+	}
+	return face.ArcFace(m.Config.Size)
+}
+
 // PrepareFaces is Prepare for a photograph whose faces are wanted, as by StreamConfig.Faces. The Input must be alone in its batch.
 func (m *Model) PrepareFaces(data []byte, s *face.Search) Input {
 	return Input{encoded: data, faces: s}

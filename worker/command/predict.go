@@ -102,7 +102,7 @@ func (p *prediction) command(cmd *cobra.Command) *cobra.Command {
 	p.words.flags(cmd)
 	cmd.Flags().StringVar(&p.options.Head, "head", "",
 		"file or URL of a head, or own for the student's own classifier (default: "+model.HeadFile+" in the student's folder)")
-	cmd.Flags().Int("top", predict.DefaultTop, "number of classes to print per image")
+	cmd.Flags().Int("top", model.DefaultTop, "number of classes to print per image")
 	cmd.Flags().Float64("threshold", 0, "mark an image as none of the classes if its top probability is below this; 0: never.\n"+
 		"It replaces the novelty score, unless --max-novelty is given too\n"+
 		"(default: use the novelty score, or else the classifier's threshold).\n"+

@@ -136,7 +136,7 @@ func (f *fitting) collectTargets(ctx context.Context, m *model.Model, set *image
 		return usage.Errorf("fit-head does not support the task %s; train a student with pupil init", set.Task)
 	}
 	if len(f.ClassFlags) > 0 {
-		return inference.Inapplicable(f.ClassFlags[0], t.Name())
+		return model.Inapplicable(f.ClassFlags[0], t.Name())
 	}
 	if out.Features, out.Skipped, err = f.runner.Collect(ctx, m, set.Targeted()); err != nil {
 		return err

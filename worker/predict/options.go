@@ -9,20 +9,17 @@ import (
 	"strings"
 
 	"pupil/internal/base/usage"
+	"pupil/internal/model"
 	"pupil/internal/model/inference"
-	"pupil/internal/task"
 	"pupil/storage/location"
 )
 
 // Options are the user's choices. A nil pointer is a choice that was not made.
 type Options struct {
 	inference.Choice
+	model.Limits
 	Name        string // of the model, for messages
 	OnlyClasses bool   // refuse other tasks, and look for no videos
-
-	Top        *int     // most classes for each image; nil: DefaultTop
-	Threshold  *float64 // see task.Options; nil: the classifier's own
-	MaxNovelty *float64 // see task.Options; nil: 1
 
 	JSON          bool   // print JSON in place of text
 	Terminal      bool   // the lines go to a terminal
@@ -37,22 +34,12 @@ type Options struct {
 	Video   Video
 }
 
-// DefaultTop is the usual number of classes for each image.
-const DefaultTop = 5
-
 // Validate refuses what is wrong with any model. labels is the file of the inputs' labels, if there is one.
 func (o *Options) Validate(inputs []string, labels string) error {
-	switch {
-	case o.Top != nil && *o.Top < 1:
-		return usage.Errorf("--top is %d; it must be at least 1", *o.Top)
-	case o.Threshold != nil && !(*o.Threshold >= 0 && *o.Threshold <= 1):
-		return usage.Errorf("--threshold is %v; it must be 0 to 1", *o.Threshold)
-	case o.ExplainClass != "" && o.Explain == "":
+	if o.ExplainClass != "" && o.Explain == "" {
 		return usage.Errorf("--explain-class has no effect without --explain; add that, with a folder for the heat maps")
-	case o.MaxNovelty != nil && !(*o.MaxNovelty > 0):
-		return usage.Errorf("--max-novelty is %v; it must be above 0", *o.MaxNovelty)
 	}
-	return cmp.Or(o.checkTable(labels), o.Sorting.validate(inputs))
+	return cmp.Or(o.Limits.Check(), o.checkTable(labels), o.Sorting.validate(inputs))
 }
 
 // checkTable refuses a --csv that cannot be written, or that would overwrite an input.
@@ -70,19 +57,6 @@ func (o *Options) checkTable(labelFile string) error {
 		return usage.Errorf("--csv is %s, which is an image or the file of labels; give another name, such as answers.csv", o.CSV)
 	}
 	return nil
-}
-
-// checkTask refuses the choices that mean nothing for a task.
-func (o *Options) checkTask(t task.Task, inputs []string) error {
-	switch traits := t.Traits(); {
-	case o.Threshold != nil && *o.Threshold == 0 && traits.ZeroThreshold != "":
-		return usage.Errorf("--threshold is 0, which %s", traits.ZeroThreshold)
-	case o.Top != nil && !traits.ByClass:
-		return inference.Inapplicable("top", t.Name())
-	case o.Threshold != nil && !traits.ByClass && traits.ZeroThreshold == "":
-		return inference.Inapplicable("threshold", t.Name())
-	}
-	return o.Saving.check(t, inputs)
 }
 
 // valueOr returns a choice, or a default if the choice was not made.

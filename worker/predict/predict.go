@@ -33,7 +33,7 @@ type run struct {
 // Run predicts the images and videos that the inputs name. The options must be valid.
 func Run(ctx context.Context, r *inference.Runner, m *model.Model, inputs []string, o Options) (err error) {
 	p := &run{Runner: r, Options: o, model: m, videos: videos{Video: o.Video, console: &r.Console}}
-	if err := cmp.Or(o.Check(m), inference.NeedsFeatures(m, "max-novelty", o.MaxNovelty != nil)); err != nil {
+	if err := cmp.Or(o.Choice.Check(m), inference.NeedsFeatures(m, "max-novelty", o.MaxNovelty != nil)); err != nil {
 		return err
 	}
 	m.Cache, p.Words.Threads = r.Cache, r.Threads
@@ -44,7 +44,7 @@ func Run(ctx context.Context, r *inference.Runner, m *model.Model, inputs []stri
 	if p.byClass = t.Traits().ByClass; o.OnlyClasses && !p.byClass {
 		return usage.Errorf("the task of %s is %s, not classes; use pupil predict", o.Name, t.Name())
 	}
-	if err := cmp.Or(o.checkTask(t, inputs), p.Overrule(o.Threshold, t)); err != nil {
+	if err := cmp.Or(o.Suit(t), o.Saving.check(t, inputs), p.Overrule(o.Threshold, t)); err != nil {
 		return err
 	}
 	if err := r.Adjust(p.predictor, p.Choice); err != nil {
@@ -70,17 +70,11 @@ func Run(ctx context.Context, r *inference.Runner, m *model.Model, inputs []stri
 	return err
 }
 
-// chooseLimits decides when an image shows none of the classes: by the options, or else by its novelty, or else by the classifier's threshold.
-func (p *run) chooseLimits(ctx context.Context) (err error) {
-	err = p.predictor.UseOwnLimits(ctx, valueOr(p.Top, DefaultTop))
-	o, detects := &p.predictor.Options, p.predictor.Classifier.Detector != nil
-	o.Threshold, o.MaxNovelty = valueOr(p.Threshold, o.Threshold), valueOr(p.MaxNovelty, o.MaxNovelty)
-	switch {
-	case !detects && p.MaxNovelty != nil:
-		return usage.Errorf("--max-novelty: %s", inference.NoDetector)
-	case detects && p.Threshold != nil && p.MaxNovelty == nil && p.byClass:
+// chooseLimits decides when an image shows none of the classes.
+func (p *run) chooseLimits(ctx context.Context) error {
+	replaced, err := p.predictor.UseLimits(ctx, p.Limits)
+	if replaced {
 		p.Note("--threshold replaces the novelty check; add --max-novelty 1 to use both")
-		o.MaxNovelty = 0
 	}
 	return err
 }

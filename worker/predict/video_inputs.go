@@ -81,7 +81,7 @@ func (v *videos) chooseBackground(c *model.Classifier) error {
 		v.Background = timeline.Background(c.Classes)
 		return nil
 	} else if !byClass && v.Background != nil {
-		return inference.Inapplicable("background", c.Task().Name())
+		return model.Inapplicable("background", c.Task().Name())
 	}
 	for i, at := range images.Match(v.Background, c.Classes) {
 		if at < 0 {

@@ -43,10 +43,10 @@ func (c Console) OpenSearch(ctx context.Context, m *model.Model, finder string, 
 		return nil, usage.Errorf("--faces does not apply to a model for masks or boxes; leave it out")
 	case of != nil:
 		s.Landmarks = of.Landmarks
-	case len(m.Config.Landmarks) > 0:
-		s.Landmarks = [5][2]float64(m.Config.Landmarks)
 	default:
-		s.Landmarks = face.ArcFace(m.Config.Size)
+		s.Landmarks = m.Landmarks()
+	}
+	if of == nil && len(m.Config.Landmarks) == 0 {
 		c.Note(`the model's config.json has no "landmarks", so faces are aligned as for ArcFace and SFace; ` +
 			"a model that expects other points, or was not trained on faces, will make more mistakes")
 	}
@@ -58,13 +58,10 @@ func (c Console) OpenSearch(ctx context.Context, m *model.Model, finder string, 
 
 // Expects reports whether a model is to get aligned faces. The user decides that, or else the head, which may be nil, or else the model's landmarks.
 func (f FaceChoice) Expects(m *model.Model, h *model.Head) bool {
-	switch {
-	case f.Wanted != nil:
+	if f.Wanted != nil {
 		return *f.Wanted
-	case h != nil:
-		return h.Faces
 	}
-	return len(m.Config.Landmarks) > 0 && !m.Dense()
+	return m.ExpectsFaces(h)
 }
 
 // FindFaces decides for every command whether some images are searched for faces, and sets the Runner's Search. The head may be nil.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"pupil/internal/base/plain"
 	"pupil/internal/base/usage"
 	"pupil/internal/learn/cascade"
 	"pupil/internal/learn/confidence"
@@ -20,9 +19,6 @@ const (
 	NoHead  = "none" // no classifier, for the commands that can do without one
 )
 
-// NoDetector says why a classifier has no novelty, and what to do.
-const NoDetector = "this classifier has no novelty score; add one with pupil eval RUN --write, or fit a head on 20 or more images with pupil fit-head"
-
 // Choice says which classifier a predictor has.
 type Choice struct {
 	Head  string      // a file, a URL or OwnHead; "": the head next to the model, or else the network's own classifier
@@ -34,17 +30,19 @@ type Choice struct {
 	MinRecall confidence.Recalls // see model.Classifier.UseRecalls; nil: the classifier's default
 }
 
-// Overrule lets a threshold for all tags or boxes, which may be nil, take the place of the model's default recalls.
+// Overrule is model.Adjustment.Overrule.
 func (c *Choice) Overrule(threshold *float64, t task.Task) error {
-	_, gated := t.(task.Gated)
-	switch {
-	case threshold == nil || !gated:
-	case len(c.MinRecall) > 0:
-		return usage.Errorf("--threshold and --min-recall both set the thresholds; use only one of them")
-	default:
-		c.MinRecall = confidence.Recalls{}
-	}
-	return nil
+	a := c.adjustment()
+	err := a.Overrule(threshold, t)
+	c.MinRecall = a.MinRecall
+	return err
+}
+
+// Adjust applies the Prior, the TeacherShare and the recalls to a classifier, which may be nil.
+func (c Choice) Adjust(classifier *model.Classifier) error { return c.adjustment().Apply(classifier) }
+
+func (c Choice) adjustment() model.Adjustment {
+	return model.Adjustment{Prior: c.Prior, TeacherShare: c.TeacherShare, MinRecall: c.MinRecall}
 }
 
 // Check refuses a classifier for a model that has no features to classify.
@@ -58,14 +56,9 @@ func (c Choice) Check(m *model.Model) error {
 // NeedsFeatures refuses a flag that was given, if the model does not describe an image by one vector.
 func NeedsFeatures(m *model.Model, flag string, given bool) error {
 	if given && m.CheckFeatures() != nil {
-		return Inapplicable(flag, m.Config.Task)
+		return model.Inapplicable(flag, m.Config.Task)
 	}
 	return nil
-}
-
-// Inapplicable is the error for a flag that means nothing for a task.
-func Inapplicable(flag, task string) error {
-	return usage.Errorf("--%s does not apply to the task %s; leave it out", flag, task)
 }
 
 // OpenPredictor opens the chosen classifier, with its calibration, its novelty detector, its cascade and its operating point.
@@ -96,43 +89,6 @@ func (c Console) OpenStored(ctx context.Context, m *model.Model, choice Choice) 
 		c.Note("the cascade's teacher is not used, since another classifier replaces the student's own; use --head " + OwnHead + " for the cascade")
 	}
 	return p, nil
-}
-
-// Adjust applies the Prior, the TeacherShare and the recalls to a classifier, which may be nil.
-func (c Choice) Adjust(classifier *model.Classifier) error {
-	if c.Prior != "" && classifier == nil {
-		return usage.Errorf("--prior needs a classifier, and there is none; leave it out")
-	} else if c.Prior != "" {
-		if err := classifier.UsePrior(c.Prior); err != nil {
-			return usage.Errorf("--prior: %w", err)
-		}
-	}
-	switch share := c.TeacherShare; {
-	case share == nil:
-	case !(*share >= 0 && *share <= 1):
-		return usage.Errorf("--teacher-share is %v; it must be 0 to 1", *share)
-	case classifier == nil || classifier.Cascade() == nil:
-		return usage.Errorf("--teacher-share is for a cascade, which this model is not; leave it out, or make one with pupil eval RUN --best=cascade")
-	default:
-		classifier.Cascade().SetShare(*share)
-	}
-	return c.useRecalls(classifier)
-}
-
-func (c Choice) useRecalls(classifier *model.Classifier) error {
-	if classifier == nil && len(c.MinRecall) > 0 {
-		return usage.Errorf("--min-recall needs a classifier, and there is none; leave it out")
-	} else if classifier == nil {
-		return nil
-	}
-	switch err := classifier.UseRecalls(c.MinRecall); {
-	case err == nil:
-		return nil
-	case c.MinRecall == nil:
-		return usage.Errorf("the model has --min-recall %s, but %w; --min-recall %s does without", plain.Text(classifier.Recalls().String()), err, confidence.NoRecalls)
-	default:
-		return usage.Errorf("--min-recall: %w", err)
-	}
 }
 
 // HoldsCascade reports whether a model's folder is that of a cascade, without reading its teacher.

@@ -10,14 +10,19 @@ import (
 	"pupil/internal/task/overlay"
 )
 
-// PNG returns the mask with a class's index as each pixel, and a palette.
-func (p Prediction) PNG() ([]byte, error) {
+// Paletted returns the mask with a class's index as each pixel, and a palette.
+func (p Prediction) Paletted() *image.Paletted {
 	m, palette := p.Mask, overlay.Palette(p.Mask.Classes)
 	for len(palette) <= 16 { // with fewer colours, pixels would be packed into less than a byte
 		palette = append(palette, overlay.Colour(len(palette)))
 	}
+	return &image.Paletted{Pix: m.Pixels, Stride: m.Width, Rect: image.Rect(0, 0, m.Width, m.Height), Palette: palette}
+}
+
+// PNG returns the file of Paletted, marked as a prediction.
+func (p Prediction) PNG() ([]byte, error) {
 	var file bytes.Buffer
-	if err := png.Encode(&file, &image.Paletted{Pix: m.Pixels, Stride: m.Width, Rect: image.Rect(0, 0, m.Width, m.Height), Palette: palette}); err != nil {
+	if err := png.Encode(&file, p.Paletted()); err != nil {
 		return nil, err
 	}
 	return target.MarkPredicted(file.Bytes()), nil

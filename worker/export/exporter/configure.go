@@ -199,7 +199,7 @@ func (e *Exporter) renameClasses(c *export.Config) (classifier string, _ error) 
 	}
 	switch {
 	case !named && len(e.Rename) > 0:
-		return "", inference.Inapplicable("rename", e.task.Name())
+		return "", model.Inapplicable("rename", e.task.Name())
 	case err != nil:
 		return "", usage.Errorf("--rename: %w", err)
 	case c.Head != nil && !named:
@@ -223,7 +223,7 @@ func (e *Exporter) setNovelty(c *export.Config) (unused bool, err error) {
 	case e.Novelty != "" && !c.Own && c.Head == nil:
 		err = usage.Errorf("--novelty requires a classifier, and this export has none")
 	case e.Novelty != "" && c.Detector == nil:
-		err = usage.Errorf("--novelty: %s", inference.NoDetector)
+		err = usage.Errorf("--novelty: %s", model.NoDetector)
 	}
 	return unused, err
 }

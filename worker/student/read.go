@@ -1,0 +1,131 @@
+package student
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"image"
+	"image/color"
+	"image/draw"
+	"image/png"
+	"io"
+	"io/fs"
+
+	"pupil/augment"
+	"pupil/internal/base/bounded"
+	"pupil/internal/data/heif"
+	"pupil/internal/data/imagefile"
+)
+
+// Decoded lets an image take the place of a file, in a batch or for its features. It reads as a PNG without compression.
+func Decoded(img image.Image) io.Reader { return &decoded{img: img} }
+
+type decoded struct {
+	img  image.Image
+	file io.Reader // made by the first Read
+}
+
+func (d *decoded) Read(p []byte) (int, error) {
+	if d.file == nil {
+		data, err := encode(d.img, augment.MaxPixels)
+		if err != nil {
+			return 0, err
+		}
+		d.file = bytes.NewReader(data)
+	}
+	return d.file.Read(p)
+}
+
+// encode returns a PNG of an image with a limited number of pixels. So transparency and 16 bits are treated as in any file.
+func encode(img image.Image, most int) ([]byte, error) {
+	if img == nil || img.Bounds().Empty() {
+		return nil, errors.New("it has no pixels")
+	}
+	size := img.Bounds().Size()
+	if size.X > most/size.Y {
+		return nil, fmt.Errorf("%w: %d x %d pixels; make it smaller", augment.ErrTooLarge, size.X, size.Y)
+	}
+	switch img.ColorModel() {
+	case color.YCbCrModel, color.NYCbCrAModel, color.CMYKModel: // The encoder would give these 16 bits, and take long.
+		rgba := image.NewRGBA(img.Bounds())
+		draw.Draw(rgba, rgba.Rect, img, rgba.Rect.Min, draw.Src)
+		img = rgba
+	}
+	var file bytes.Buffer
+	file.Grow(3*size.X*size.Y + size.X*size.Y/64 + 4096) // enough for RGB
+	err := (&png.Encoder{CompressionLevel: png.NoCompression}).Encode(&file, img)
+	return file.Bytes(), err
+}
+
+// read returns an image's bytes, in a format that the decoders know.
+func (m *Model) read(ctx context.Context, file io.Reader) (data []byte, err error) {
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	}
+	switch file := file.(type) {
+	case nil:
+		return nil, errors.New("the image's reader is nil")
+	case *decoded:
+		data, err = encode(file.img, m.network.MaxPixels)
+		return data, unusable(err)
+	}
+	if size := sizeOf(file); size >= 0 {
+		data, err = imagefile.Shown.Read(file, size)
+	} else {
+		data, err = readStream(ctx, file)
+	}
+	if err == nil {
+		data, err = heif.Convert(ctx, data)
+	}
+	switch {
+	case ctx.Err() != nil:
+		return nil, context.Cause(ctx)
+	case bounded.Refused(err), errors.Is(err, heif.ErrImage):
+		return nil, unusable(err)
+	case err != nil:
+		return nil, fmt.Errorf("read the image: %w", err)
+	}
+	return data, nil
+}
+
+// sizeOf returns the size of what is in memory or in a regular file, and -1 for a stream.
+func sizeOf(file io.Reader) int64 {
+	switch file := file.(type) {
+	case interface{ Len() int }:
+		return int64(file.Len())
+	case fs.File:
+		if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
+			return info.Size()
+		}
+	}
+	return -1
+}
+
+// readStream reads from a source that may block. When ctx ends, it leaves the Read that is under way to its goroutine, which then begins no other.
+func readStream(ctx context.Context, stream io.Reader) ([]byte, error) {
+	type result struct {
+		data []byte
+		err  error
+	}
+	done := make(chan result, 1)
+	go func() {
+		data, err := imagefile.Shown.Read(readFunc(func(p []byte) (int, error) {
+			if err := ctx.Err(); err != nil {
+				return 0, err
+			}
+			return stream.Read(p)
+		}), -1)
+		done <- result{data, err}
+	}()
+	select {
+	case r := <-done:
+		return r.data, r.err
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+}
+
+type readFunc func(p []byte) (int, error)
+
+func (read readFunc) Read(p []byte) (int, error) { return read(p) }
