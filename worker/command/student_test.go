@@ -90,7 +90,7 @@ func TestGoAnswersMapsLikePredict(t *testing.T) {
 
 func TestGoGivesTheFeaturesOfExtract(t *testing.T) {
 	t.Parallel()
-	finder, photo := testface.Finder(t), testface.PNG(t, testface.Draw(200, 160, testface.Face{Person: 1, X: 40, Y: 30, Cell: 6}))
+	finder, photo := testface.Finder(t), testface.PNG(t, testface.Draw(200, 160, testface.Face{Person: 1, X: 40, Y: 32, Cell: 8}))
 	for folder, c := range map[string]struct {
 		flags   []string
 		options []student.Option
