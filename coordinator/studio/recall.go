@@ -51,7 +51,7 @@ func (s *Studio) recall(_ http.ResponseWriter, r *http.Request) (any, error) {
 	_, folder := s.project.modelInUse(n)
 	_, c, err := openClassifier(r.Context(), folder)
 	all := []tradeoff{}
-	if err != nil || c == nil || len(c.Classes) != 2 || !c.Task().Traits().ByClass {
+	if err != nil || c == nil || len(c.Classes) != 2 {
 		return all, err
 	}
 	for _, class := range c.Classes {

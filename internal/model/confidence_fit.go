@@ -70,7 +70,7 @@ func (c *Classifier) rows(all []LabelledLogits, r *confidence.Record) (rows []co
 	groups := map[string]int{"": 0}
 	for _, x := range all {
 		label := slices.Index(c.Classes, x.Truth.Class)
-		if label < 0 || len(c.Classes) < 2 || !c.Task().Traits().ByClass {
+		if label < 0 || len(c.Classes) < 2 { // The truth of another task has no class.
 			continue
 		}
 		if _, known := groups[x.Truth.Group]; !known {

@@ -46,7 +46,7 @@ func calibrateCommand() *cobra.Command {
 	c.flags(cmd)
 	recallFlag(cmd.Flags(), &c.options.MinRecall)
 	config.AddGroups(cmd.Flags(), &c.options.Groups)
-	cmd.Flags().Lookup("groups").Usage = "which images are of one patient, part or day, as for pupil train; a recall's margin allows for that"
+	cmd.Flags().Lookup("groups").Usage = "which images are of one patient, part or day, as for pupil train (default: as in the student's training)"
 	return cmd
 }
 

@@ -84,16 +84,7 @@ func (t *Trial) openTest(ctx context.Context, args []string, entrants ...*Entran
 			labels.Task, o.Known = e.predictor.Task().Name(), append(o.Known, e.predictor.Classifier.Classes...)
 		}
 	}
-	rule := cmp.Or(t.Groups, p.rule)
-	if rule != "" {
-		o.Groups = &rule
-	}
-	set, err := t.OpenImages(ctx, args, labels, o)
-	if errors.Is(err, source.ErrNoGroups) && t.Groups == "" {
-		t.Note(fmt.Sprintf("the training images were grouped by %q, which gives these images no groups; if they have any, name them with --groups", rule))
-		rule, o.Groups = "", nil
-		set, err = t.OpenImages(ctx, args, labels, o)
-	}
+	set, rule, err := t.OpenGrouped(ctx, args, labels, o, t.Groups, p.rule)
 	if err != nil {
 		return nil, err
 	}
@@ -114,10 +105,10 @@ type past struct {
 	rule     string // that gave the training images of the last such student their groups; "": none has any
 }
 
-// student is a model that Pupil has trained, with the images of its run if these are within reach.
+// student is a model that Pupil has trained.
 type student struct {
-	name     string
-	datasets []*dataset.Dataset
+	name string
+	learned.Groups
 }
 
 func pastOf(ctx context.Context, entrants []*Entrant) (*past, error) {
@@ -131,13 +122,11 @@ func pastOf(ctx context.Context, entrants []*Entrant) (*past, error) {
 		} else if e.Model.Config.Provenance == nil {
 			continue
 		}
-		datasets, err := learned.OwnImages(ctx, e.Model.Folder)
+		groups, err := learned.GroupsOf(ctx, e.Model)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", e.Name, err)
 		}
-		if p.students = append(p.students, student{e.Name, datasets}); datasets != nil {
-			p.rule = cmp.Or(datasets[0].Manifest().Groups, p.rule)
-		}
+		p.students, p.rule = append(p.students, student{e.Name, groups}), cmp.Or(groups.Rule(), p.rule)
 	}
 	return p, nil
 }
@@ -146,31 +135,18 @@ func pastOf(ctx context.Context, entrants []*Entrant) (*past, error) {
 func (p *past) groups(ctx context.Context, rule string) (known map[string]bool, unknown []string, err error) {
 	known = map[string]bool{}
 	for _, s := range p.students {
-		found := false
-		for _, d := range s.datasets {
-			groups, err := groupsBy(ctx, d, rule)
-			if err != nil {
-				return nil, nil, fmt.Errorf("the images of %s: %w", s.name, err)
-			}
-			for _, group := range groups {
-				known[group], found = true, true
-			}
+		groups, err := s.By(ctx, rule)
+		if err != nil {
+			return nil, nil, fmt.Errorf("the images of %s: %w", s.name, err)
 		}
-		if !found {
+		for _, group := range groups {
+			known[group] = true
+		}
+		if len(groups) == 0 {
 			unknown = append(unknown, s.name)
 		}
 	}
 	return known, unknown, nil
-}
-
-// groupsBy returns a dataset's groups by a rule, which may be another than it was packed with. It returns nil if the images' names do not tell them.
-func groupsBy(ctx context.Context, d *dataset.Dataset, rule string) ([]string, error) {
-	if rule == "" || rule == d.Manifest().Groups {
-		return d.Groups(ctx)
-	}
-	names, err := d.Names(ctx)
-	groups, _ := source.MatchGroups(names, rule) // The rule may be a column.
-	return groups, err
 }
 
 // candidate is a labelled test image.

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"maps"
 	"math"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
 
+	"pupil/internal/base/random"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/confidence"
 )
@@ -58,14 +58,14 @@ type parts struct {
 }
 
 // draw returns the scores of so many defective images.
-func (p parts) draw(r *rand.Rand, images int) (examples []confidence.Example) {
+func (p parts) draw(r *random.Stream, images int) (examples []confidence.Example) {
 	for part := 0; len(examples) < images; part++ {
-		score := 0.95 * r.NormFloat64()
+		score := 0.95 * r.Normal()
 		if r.Float64() >= p.invisible {
 			score += p.lead
 		}
 		for range p.views {
-			examples = append(examples, confidence.Example{Score: score + math.Sqrt(1-0.95*0.95)*r.NormFloat64(), Group: fmt.Sprint(part)})
+			examples = append(examples, confidence.Example{Score: score + math.Sqrt(1-0.95*0.95)*r.Normal(), Group: fmt.Sprint(part)})
 		}
 	}
 	return examples
@@ -79,7 +79,7 @@ func (p parts) recall(threshold float64) float64 {
 
 func TestRecallHoldsInNineDrawsOfTen(t *testing.T) {
 	const draws = 200
-	r := rand.New(rand.NewPCG(1, 2))
+	r := random.New(random.PurposeTest, 1)
 	for _, p := range []parts{{2, 0, 1}, {6, 0.03, 1}, {3, 0.01, 6}} {
 		for _, images := range []int{30, 120, 600} {
 			for _, recall := range []float64{0.8, 0.98} {
@@ -87,7 +87,7 @@ func TestRecallHoldsInNineDrawsOfTen(t *testing.T) {
 				for range draws {
 					good := make([]float64, 200)
 					for i := range good {
-						good[i] = r.NormFloat64()
+						good[i] = r.Normal()
 					}
 					record := confidence.Record{Curves: []confidence.Curve{confidence.NewCurve("a", p.draw(r, images), good)}}
 					thresholds, points, err := record.Thresholds([]string{"a"}, []float64{0.999}, confidence.Recalls{"a": recall})
@@ -111,11 +111,11 @@ func TestRecallHoldsInNineDrawsOfTen(t *testing.T) {
 
 // classes returns a record of images whose own class leads by so much, and the logits of new ones, by class.
 func classes(leads []float64, each int) (record *confidence.Record, fresh [][][]float64) {
-	r := rand.New(rand.NewPCG(3, 4))
+	r := random.New(random.PurposeTest, 3)
 	draw := func(class int) []float64 {
 		logits := make([]float64, len(leads))
 		for k := range logits {
-			logits[k] = r.NormFloat64()
+			logits[k] = r.Normal()
 		}
 		logits[class] += leads[class]
 		return logits
@@ -230,9 +230,9 @@ func TestRefusedRecalls(t *testing.T) {
 
 func TestCascadeReachesItsRecall(t *testing.T) {
 	const gap, images = 1.5, 2000
-	r, record := rand.New(rand.NewPCG(5, 6)), confidence.Record{}
+	r, record := random.New(random.PurposeTest, 5), confidence.Record{}
 	draw := func(class int) (student, teacher []float64) {
-		return []float64{0, float64(2*class-1) + r.NormFloat64()}, []float64{0, float64(4*class-2) + 1.5*r.NormFloat64()}
+		return []float64{0, float64(2*class-1) + r.Normal()}, []float64{0, float64(4*class-2) + 1.5*r.Normal()}
 	}
 	for i := range images {
 		student, teacher := draw(i % 2)

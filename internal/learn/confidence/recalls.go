@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"golang.org/x/text/unicode/norm"
+	"pupil/internal/base/charset"
 )
 
 // Recalls says what share of some classes, tags or kinds of box must be found, by their names. It is the value of --min-recall.
@@ -38,7 +38,7 @@ func (r *Recalls) Set(list string) error {
 		if err != nil {
 			return fmt.Errorf("%.40q is not a share, such as 0.98 or 98%%", match[2])
 		}
-		name := norm.NFC.String(match[1])
+		name := charset.Compose(match[1])
 		if before, twice := (*r)[name]; twice && before != share {
 			return fmt.Errorf("%.80q has two recalls, %v and %v", name, before, share)
 		}

@@ -1,6 +1,7 @@
 package inference
 
 import (
+	"errors"
 	"cmp"
 	"context"
 	"fmt"
@@ -47,6 +48,22 @@ func (c Console) OpenImages(ctx context.Context, args []string, l Labels, o argu
 		c.Note(source.Lookalikes(set.Classes)...)
 	}
 	return set, err
+}
+
+// OpenGrouped is OpenImages for images that are to measure a model. They get their groups by the rule that the user has given, or else by that of the
+// model's training images, if it fits them. Either may be "". It returns the rule that it has used.
+func (c Console) OpenGrouped(ctx context.Context, args []string, l Labels, o argument.Options, given, trained string) (*images.Set, string, error) {
+	if rule := cmp.Or(given, trained); rule != "" {
+		grouped := o
+		grouped.Groups = &rule
+		set, err := c.OpenImages(ctx, args, l, grouped)
+		if given != "" || !errors.Is(err, source.ErrNoGroups) {
+			return set, rule, err
+		}
+		c.Note(fmt.Sprintf("the training images were grouped by %q, which gives these images no groups; if they have any, name them with --groups", rule))
+	}
+	set, err := c.OpenImages(ctx, args, l, o)
+	return set, "", err
 }
 
 // OpenLabelled is OpenImages for a caller that lists the classes. printed reports whether all of them are listed already, with their counts.
