@@ -54,7 +54,11 @@ func briefSummary(s *evaluate.Summary, log string) string {
 		return "\n" + details + "The student is in " + s.Student + "\n"
 	}
 
-	text := "\n" + briefScores(s) + operatingPoints(s) + s.Sites.Text() + s.Fidelity.Text() + s.Comparison.Text() + choiceText(s)
+	text, last := "\n"+briefScores(s)+s.Sites.Text()+s.Fidelity.Text(), operatingPoints(s)+s.Comparison.Text()
+	if s.Points == nil { // Otherwise the caveats come first, since they are about the answers without the recalls.
+		text, last = text+last, ""
+	}
+	text += choiceText(s)
 	caveats := v.Caveats
 	if v.State == wire.StateFailed {
 		caveats = v.Brief
@@ -62,6 +66,7 @@ func briefSummary(s *evaluate.Summary, log string) string {
 	for _, line := range caveats {
 		text += line + "\n"
 	}
+	text += last
 	if len(v.Next) > 0 && (v.State == wire.StateFailed || v.State == wire.StateUnknown) && !strings.Contains(v.Next[0], wire.ViewsCommand) {
 		text += v.Next[0] + "\n"
 	}

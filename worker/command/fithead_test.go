@@ -297,7 +297,7 @@ func TestTeacherOfTheHubByItself(t *testing.T) {
 		want    string
 	}{
 		{identifyCommand(), []string{photos, "--gallery", gallery}, "right: 4 of 4"},
-		{evalCommand(), []string{"--train", photos, "--test", newUpsAndDowns(t)}, "the model was not evaluated under corruptions"},
+		{evalCommand(), []string{"--train", photos, "--test", newUpsAndDowns(t), "--full"}, "the model was not evaluated under corruptions"},
 		{inspectCommand(), nil, "dinov2"},
 		{exportCommand(), []string{"--out", filepath.Join(work, "model.onnx")}, "head of down, up"},
 		{verifyCommand(), nil, "as said by " + model.HeadFile},

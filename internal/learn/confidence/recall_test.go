@@ -199,6 +199,19 @@ func TestRecallIsNotLoweredForNothing(t *testing.T) {
 	}
 }
 
+// A defect that cannot be seen has a lower score than all good parts, but that is no reason to flag them all.
+func TestOneHiddenDefectDoesNotFlagEverything(t *testing.T) {
+	r, good := random.New(random.PurposeTest, 7), make([]float64, 200)
+	for i := range good {
+		good[i] = r.Normal()
+	}
+	defects := append(parts{5, 0, 1}.draw(r, 15), confidence.Example{Score: -9})
+	record := confidence.Record{Curves: []confidence.Curve{confidence.NewCurve("a", defects, good)}}
+	if _, points, err := record.Thresholds([]string{"a"}, []float64{0.5}, confidence.Recalls{"a": 0.8}); err != nil || points[0].FalseAlarms > 0.6 {
+		t.Errorf("got %+v, %v", points, err)
+	}
+}
+
 func TestRefusedRecalls(t *testing.T) {
 	many, _ := classes([]float64{1, 1}, 300)
 	few, _ := classes([]float64{1, 1}, 12)

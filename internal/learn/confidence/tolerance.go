@@ -49,32 +49,58 @@ func (c Curve) needed(recall float64) int {
 	return int(math.Ceil(float64(Needed(recall)) * max(1, c.Effect)))
 }
 
+// shown is the inverse of misses: the recall that n independent examples show if so many are missed.
+func shown(n float64, missed int) float64 {
+	low, high := 0.0, 1.0
+	for range 16 {
+		if recall := (low + high) / 2; misses(n, recall) >= missed {
+			low = recall
+		} else {
+			high = recall
+		}
+	}
+	return low
+}
+
 // limit returns the highest threshold at which a recall holds.
-func (c Curve) limit(recall float64) (float64, error) {
+func (c Curve) limit(recall float64) (limit float64, err error) {
 	effect, objects := max(1, c.Effect), c.PerImage != nil
 	worth := float64(c.Examples()) / effect
 	allowed := misses(worth, recall)
-	rank := int(float64(allowed+1)*effect) - 1 - c.Missed // that of the first example to find, among those with a score
+	rank := func(missed int) int { return int(float64(missed+1)*effect) - 1 - c.Missed } // of the first example to find, among those with a score
 	switch {
 	case c.Examples() < Least(recall, objects) || allowed < 0 && objects:
 		return 0, fmt.Errorf("a recall of %s takes about %d held-out examples of %.80q, and there are %d; label more, and run pupil calibrate on them",
 			Percent(recall), c.needed(recall), c.Name, c.Examples())
-	case allowed >= 0 && rank >= 0:
-		return float64(c.Positive[rank]) - resolution, nil
+	case allowed >= 0 && rank(allowed) >= 0:
+		limit = float64(c.Positive[rank(allowed)]) - resolution
 	case c.Missed > 0:
 		return 0, fmt.Errorf("no threshold promises a recall of %s: even the lowest misses %d of the %s of %.80q; ask for less, or train a better model",
 			Percent(recall), c.Missed, plural.Count(c.Examples(), "held-out example"), c.Name)
+	default:
+		limit, _ = c.extend(0, shown(worth, 0), recall)
 	}
 
-	// The examples are too few, and the lowest of them promises a lower recall. Below it, the positive ones can only become rarer among the negative
-	// ones. So a threshold that passes some share of those negative ones misses at most that share of the positive ones that are down there.
-	lowest := float64(c.Positive[0]) - resolution
-	share := (1 - recall) / (1 - elementary.Exp(elementary.Log(risk)/worth))
-	passed := int(share * float64(below(c.Negative, lowest)))
-	if len(c.Negative) == 0 {
-		return lowest, nil
+	// The hardest examples may be lost among the negative ones, and then say little. One that is a fifth of the way up can say more.
+	if missed := int(worth / 5); missed > allowed && !objects && c.Missed == 0 {
+		if other, passed := c.extend(rank(missed), shown(worth, missed), recall); float64(passed) >= fewest*effect {
+			limit = max(limit, other)
+		}
 	}
-	return min(lowest, float64(c.Negative[passed])-resolution), nil
+	return limit, nil
+}
+
+// extend returns a threshold for a higher recall than the positive example of some rank shows, and how many negative examples stay below that.
+//
+// Towards lower scores, the positive examples can only become rarer among the negative ones. So a threshold that passes some share of the negative ones
+// below that example misses at most the same share of the positive ones there.
+func (c Curve) extend(rank int, shown, recall float64) (threshold float64, passed int) {
+	threshold = float64(c.Positive[rank]) - resolution
+	lower := below(c.Negative, threshold)
+	if passed = int(min(1, (1-recall)/(1-shown)) * float64(lower)); passed < lower {
+		threshold = float64(c.Negative[passed]) - resolution
+	}
+	return threshold, passed
 }
 
 // threshold is the limit, or a lower one towards the usual threshold where that costs no false alarm.
