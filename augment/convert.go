@@ -117,7 +117,7 @@ func readYCbCr(dst []uint8, m *image.YCbCr, y int) {
 func (under background) readRGBA(dst []uint8, m *image.RGBA, y int) {
 	for src := m.Pix[m.PixOffset(m.Rect.Min.X, y):]; len(dst) >= 3; dst, src = dst[3:], src[4:] {
 		if src[3] == 255 {
-			copy(dst[:3], src)
+			dst[0], dst[1], dst[2] = src[0], src[1], src[2]
 			continue
 		}
 		under.blend(dst, color.RGBA{src[0], src[1], src[2], src[3]})

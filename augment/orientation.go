@@ -130,15 +130,30 @@ func (m *Image) upright(orientation int) *Image {
 	if orientation >= 5 {
 		out.Width, out.Height = m.Height, m.Width
 	}
-	i, c := 0, m.Channels
-	for y := range out.Height {
-		for x := range out.Width {
-			sx, sy := m.source(orientation, x, y)
-			copy(out.Pix[i:i+c], m.Pix[(sy*m.Width+sx)*c:])
-			i += c
+	at := func(x, y int) int {
+		sx, sy := m.source(orientation, x, y)
+		return (sy*m.Width + sx) * m.Channels
+	}
+	const strip = 64 // Each column of a turned image is a row of the stored one, and so many of these stay in the cache.
+	for x := 0; x < out.Width; x += strip {
+		for y := range out.Height {
+			gather(out.Pix[(y*out.Width+x)*m.Channels:][:min(strip, out.Width-x)*m.Channels], m, at(x, y), at(1, 0)-at(0, 0))
 		}
 	}
 	return out
+}
+
+// gather fills dst with the pixels of m that lie so many values apart, from the first on.
+func gather(dst []uint8, m *Image, first, step int) {
+	if m.Channels == 1 {
+		for i := range dst {
+			dst[i] = m.Pix[first+i*step]
+		}
+		return
+	}
+	for ; len(dst) >= 3; dst, first = dst[3:], first+step {
+		*(*[3]uint8)(dst) = [3]uint8(m.Pix[first:])
+	}
 }
 
 // source is the stored pixel that stands at (x, y) of the upright image.

@@ -14,6 +14,18 @@ func DecodeAtLeast(data []byte, channels, side int) (*Image, error) {
 	return m, err
 }
 
+// Draft returns a JPEG at a quarter or an eighth of its size, if its shorter side then keeps so many pixels. That takes a tenth of the time of Decode, and
+// gives nearly the means of its pixels. It returns nil for any other image, and for one that only Decode can read or refuse.
+func Draft(data []byte, channels, side int) *Image {
+	f, width, height := describeJPEG(data)
+	if factor := reduction(width, height, side); factor >= 4 {
+		if m, ok := fast.DecodeDraft(data, factor); ok {
+			return (*Image)(m).Convert(channels).upright(f.orientation(data))
+		}
+	}
+	return nil
+}
+
 // Thumbnails returns what DecodeAtLeast gives in grey for each of some sides, and they may share their pixels. It reads the usual JPEG only once, and then
 // also passes all its rows to a function: in RGB, at full size, and not yet upright. passed says whether it has.
 func Thumbnails(data []byte, row func(rgb []uint8), sides ...int) (grey []*Image, passed bool, err error) {

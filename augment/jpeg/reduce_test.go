@@ -86,6 +86,9 @@ func FuzzDecodeReduced(f *testing.F) {
 		if known := factor == 2 || factor == 4 || factor == 8; reduced != (ok && known) {
 			t.Fatalf("whole it is read %v, reduced by %d %v", ok, factor, reduced)
 		}
+		if draft, ok := jpeg.DecodeDraft(data, factor); ok != reduced || ok && len(draft.Pix) != len(m.Pix) {
+			t.Fatalf("reduced by %d it is read %v, as a draft %v", factor, reduced, ok)
+		}
 		if all, ok := jpeg.DecodeSizes(data, func([]uint8) {}, factor); reduced && (!ok || !reflect.DeepEqual(all[0], m)) {
 			t.Fatalf("DecodeSizes differs at 1/%d", factor)
 		}

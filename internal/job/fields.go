@@ -382,6 +382,10 @@ func networkFields() []Field {
 				"If the job lacks that split, train takes its place.",
 		},
 		{
+			Path: "student.draft", Type: TypeBoolean, Default: "false",
+			Meaning: "The trained student reads [large photographs](student.md#photographs) at a quarter or an eighth of their size.",
+		},
+		{
 			Path: "student.replaces", Type: TypeBoolean, Default: "false",
 			Meaning: "The student [takes the teacher's place](shrink.md#how-it-learns): its features stay in the teacher's space, and the run compares the two. " +
 				"Requires `projection: false`.",

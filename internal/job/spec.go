@@ -207,6 +207,8 @@ type Student struct {
 
 	Integer float64 `yaml:"integer" json:"integer,omitempty"` // the last share of the steps, which round weights and activations to int8
 
+	Draft bool `yaml:"draft" json:"draft,omitempty"` // the trained student reads large JPEGs at a fraction of their size
+
 	// Of masks and boxes:
 	Decoder int     `yaml:"decoder" json:"decoder,omitempty"` // stride of the map of logits
 	Pyramid int     `yaml:"pyramid" json:"pyramid,omitempty"` // channels of a decoder with residual blocks; 0: the plain decoder

@@ -49,7 +49,7 @@ func checkTask(t task.Task, c nn.ModelConfig) error {
 	return nil
 }
 
-// shorterSide is that of the images that a Dense model sees.
+// shorterSide is that of the images that the model sees, before any part is cut from them.
 func (m *Model) shorterSide() int { return cmp.Or(m.Config.Resize, m.Config.Size) }
 
 // rescale is Resize for a Dense model.
@@ -136,13 +136,16 @@ func (r *Mapper) Close() {
 // Scene is a decoded image, with the plan for its map.
 type Scene struct {
 	pixels        *augment.Image
-	width, height int // upright, as in the file; the pixels of a huge JPEG are fewer
+	width, height int // upright, as in the file; the pixels of a large JPEG may be fewer
 	across, down  axis
 }
 
 // DecodeScene decodes an image for a Mapper. Its errors are the image's.
-func (m *Model) DecodeScene(data []byte, by augment.Decoding) (*Scene, error) {
-	img, _, err := m.view.Decode(by, data, m.Config.Channels, m.MaxPixels)
+func (m *Model) DecodeScene(data []byte, by augment.Decoding) (_ *Scene, err error) {
+	img := m.draft(data)
+	if img == nil {
+		img, _, err = m.view.Decode(by, data, m.Config.Channels, m.MaxPixels)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -151,13 +154,13 @@ func (m *Model) DecodeScene(data []byte, by augment.Decoding) (*Scene, error) {
 	return s, m.plan(s)
 }
 
-// uprightSize is that of an image as its file has it. A huge JPEG is decoded to fewer pixels.
+// uprightSize is that of an image as its file has it. A large JPEG may be decoded to fewer pixels.
 func uprightSize(data []byte, decoded *augment.Image) (width, height int) {
 	_, width, height, err := augment.Describe(data)
 	switch {
-	case err != nil || width*height <= augment.MaxPixels:
+	case err != nil || width*height <= decoded.Width*decoded.Height:
 		return decoded.Width, decoded.Height
-	case (width > height) != (decoded.Width > decoded.Height):
+	case augment.Orientation(data) >= 5:
 		return height, width
 	}
 	return width, height

@@ -142,10 +142,21 @@ func (m *Model) Decode(to []float32, data []byte, key augment.Key) error {
 
 // decode also returns the results of decodeImage.
 func (m *Model) decode(to []float32, data []byte, key augment.Key, by augment.Decoding) (img *augment.Image, shared bool, err error) {
-	if img, shared, err = m.DecodeImage(data, by); err == nil {
+	if img, shared = m.draft(data), true; img == nil {
+		img, shared, err = m.DecodeImage(data, by)
+	}
+	if err == nil {
 		m.view.Apply(to, img, key)
 	}
 	return img, shared, err
+}
+
+// draft returns a large photograph with few more pixels than the network sees, if the model reads them that way. Otherwise it returns nil.
+func (m *Model) draft(data []byte) *augment.Image {
+	if !m.Config.Draft {
+		return nil
+	}
+	return augment.Draft(data, m.Config.Channels, m.shorterSide())
 }
 
 // DecodeImage returns the upright image, and whether all decodings give the same pixels. Only the interpolated decoder can tell, so it runs first.

@@ -93,6 +93,7 @@ func (r *Recipe) writeStudent() {
 	if f.set("student.channels", channels, why); w.Start != nil {
 		r.writeModel("student.init", "student.init_sha256", w.Start, "initial weights")
 	}
+	f.add("student.draft", !w.Faces && !w.Replaces, "it will read large photographs at a fraction of their size, which is much faster")
 	f.add("student.freeze", n.freeze, "number of early stages to freeze, which speeds up training")
 	f.add("student.freeze_norms", w.fineTuned && (!w.imported || w.pyramid > 0) && !w.yolox, "keep the pretrained batch norm statistics")
 	f.add("student.integer", w.rounding(), "this last fraction of the steps rounds weights and activations to int8, as the chip will")

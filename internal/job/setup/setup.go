@@ -349,7 +349,7 @@ func (j *Job) prepareImages() {
 			c.Resize, c.Crop = c.Size, string(augment.CutSquash)
 		}
 	}
-	if j.dense() != nil {
+	if j.StudentConfig.Draft = s.Student.Draft; j.dense() != nil {
 		j.prepareScenes()
 	}
 	if j.Teacher != nil {

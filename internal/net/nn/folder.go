@@ -50,6 +50,8 @@ type ModelConfig struct {
 	Background string     `json:"background,omitempty"` // see augment.Tones
 	Levels     [2]float64 `json:"levels,omitzero"`      // likewise
 
+	Draft bool `json:"draft,omitempty"` // a large JPEG is read as augment.Draft does
+
 	// BGR says that the network takes blue, green and red, which is then also the order of Normalize. It is false in a model that has been opened; see
 	// Network.TakeRGB.
 	BGR bool `json:"bgr,omitempty"`

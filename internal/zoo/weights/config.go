@@ -37,6 +37,7 @@ type Config struct {
 
 	Background string     `json:"background,omitempty"`
 	Levels     [2]float64 `json:"levels,omitzero"`
+	Draft      bool       `json:"draft,omitempty"`
 
 	BGR       bool         `json:"bgr,omitempty"`       // the network takes blue first, and Normalize is in that order
 	Landmarks [][2]float64 `json:"landmarks,omitempty"` // where it wants the eyes, the nose and the corners of the mouth, in pixels of its input

@@ -58,7 +58,7 @@ func (m *Model) modelConfig() (nn.ModelConfig, error) {
 		Resize: c.Resize, Rounded: c.Rounded, Interpolation: c.Interpolation, Crop: c.Crop, Classes: c.Classes,
 	}
 	out.Background, out.Levels, out.Task, out.Aspect = c.Background, c.Levels, c.Task, c.Aspect
-	out.BGR, out.Landmarks = c.BGR, c.Landmarks
+	out.BGR, out.Landmarks, out.Draft = c.BGR, c.Landmarks, c.Draft
 	if c.Normalize != nil {
 		out.Normalize = &nn.Normalize{Mean: c.Normalize.Mean, Std: c.Normalize.Std}
 	}
