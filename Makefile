@@ -318,8 +318,12 @@ bench-ring: ## compare the all-reduce with gloo (needs root; installs PyTorch; A
 	$(MEASURE) ring $(ARGS)
 
 .PHONY: bench-student
-bench-student: ## compare inference with onnxruntime and PyTorch, and load-test worker serve (installs them; ARGS='--rounds 3')
+bench-student: ## compare inference with OpenVINO, onnxruntime and PyTorch, and load-test worker serve (installs them; ARGS='--rounds 3')
 	$(MEASURE) student $(ARGS)
+
+.PHONY: bench-answers
+bench-answers: build ## time predict, serve, Python and Go from a file to its answer, beside OpenVINO (installs it; ARGS='--models A,B --images X,Y')
+	$(MEASURE) answers $(ARGS)
 
 .PHONY: bench-teacher
 bench-teacher: ## compare DINOv2 and SigLIP with PyTorch, onnxruntime and OpenVINO (downloads them; ARGS='--models FOLDER')

@@ -68,8 +68,11 @@ func studentCommand() *cobra.Command {
 	var c contest
 	var requests int
 	net := network("mobilenet_v3_large", 1, 1000, 224) // the default student
-	cmd := c.command("student", "Compare a student's inference with PyTorch and ONNX Runtime, and load-test worker serve", func(ctx context.Context) error {
-		model, peers := nn.ModelConfig{Config: net}, []string{"torchvision", "onnxruntime"}
+	cmd := c.command("student", "Compare a student's inference with PyTorch, ONNX Runtime and OpenVINO, and load-test worker serve", func(ctx context.Context) error {
+		model, peers := nn.ModelConfig{Config: net}, []string{"torchvision", "onnxruntime", "openvino", "openvino_int8"}
+		if hasBfloat16() {
+			peers = append(peers, "openvino_bfloat16")
+		}
 		if net.Decoder > 0 {
 			model.Task, model.Classes, model.Outputs, peers, requests = target.Boxes, []string{"a", "b", "c"}, 7, peers[1:], 0
 		}
@@ -87,7 +90,7 @@ func studentCommand() *cobra.Command {
 	})
 	cmd.Flags().StringVar(&net.Architecture, "network", net.Architecture, "an architecture that torchvision has")
 	cmd.Flags().IntVar(&net.Size, "size", net.Size, "side of the images")
-	cmd.Flags().IntVar(&net.Decoder, "decoder", 0, "stride of a decoder for boxes, 4 or 8; only ONNX Runtime then takes part")
+	cmd.Flags().IntVar(&net.Decoder, "decoder", 0, "stride of a decoder for boxes, 4 or 8; PyTorch then takes no part")
 	cmd.Flags().IntVar(&requests, "requests", 10000, "requests to the server")
 	return cmd
 }

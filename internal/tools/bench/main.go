@@ -17,7 +17,7 @@ import (
 
 func main() {
 	root := &cobra.Command{Use: "bench", Short: "Measure Pupil's speed and accuracy"}
-	config.AddGroup(root, "Speed", stepCommand(), studentCommand(), teacherCommand(), onnxCommand(), foldedCommand(), ringCommand(), rankCommand(), coresCommand())
+	config.AddGroup(root, "Speed", stepCommand(), studentCommand(), answersCommand(), teacherCommand(), onnxCommand(), foldedCommand(), ringCommand(), rankCommand(), coresCommand())
 	config.AddGroup(root, "Clusters", clusterCommands()...)
 	config.AddGroup(root, "Accuracy of students", groundCommand(), resultCommand(), raceCommand(), sweepCommand())
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)

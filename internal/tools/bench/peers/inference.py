@@ -119,19 +119,29 @@ class Inference(harness.Peer):
         compiled = openvino.compile_model(model, "CPU", {"INFERENCE_NUM_THREADS": self.threads, "PERFORMANCE_HINT": "LATENCY", **options})
         return lambda: compiled(self.images)[0]
 
+    def converted(self):
+        """OpenVINO's own file if there is one, as for a teacher."""
+        return self.stem + (".xml" if os.path.exists(self.stem + ".xml") else ".onnx")
+
+    def read(self):
+        import openvino
+
+        model = openvino.Core().read_model(self.converted())
+        model.reshape(list(self.images.shape))
+        return model
+
     def openvino(self):
-        return self.compile(self.stem + ".xml", INFERENCE_PRECISION_HINT="f32")
+        return self.compile(self.read(), INFERENCE_PRECISION_HINT="f32")
 
     def openvino_bfloat16(self):
-        return self.compile(self.stem + ".xml", INFERENCE_PRECISION_HINT="bf16")
+        return self.compile(self.read(), INFERENCE_PRECISION_HINT="bf16")
 
     def openvino_int8(self):
         """Calibrates on the very images that it is then given, which flatters its error. What stays in floats gets OpenVINO's own choice of precision."""
         import nncf
-        import openvino
 
-        model = openvino.Core().read_model(self.stem + ".xml")
-        return self.compile(nncf.quantize(model, nncf.Dataset([self.images]), model_type=nncf.ModelType.TRANSFORMER, subset_size=1))
+        kind = nncf.ModelType.TRANSFORMER if self.converted().endswith(".xml") else None
+        return self.compile(nncf.quantize(self.read(), nncf.Dataset([self.images]), model_type=kind, subset_size=1))
 
 
 Inference().serve()
