@@ -7,26 +7,59 @@ import "pupil/internal/task"
 //
 // Logits are linear between two cells, so a class that wins at both wins all the way. Only pixels at the borders of classes are computed.
 func Decode(m *task.Map) []uint8 {
-	pixels, columns, n := make([]uint8, m.Width*m.Height), make([]between, m.Width), m.Channels
+	pixels, _ := decode(m)
+	return pixels
+}
+
+// decode also counts the pixels of each class.
+func decode(m *task.Map) (pixels []uint8, areas [256]int) {
+	columns, ends, n := make([]between, m.Width), make([]int, m.Columns), m.Channels
 	for x := range columns {
 		columns[x] = locate(x, m.Width, m.Columns)
+		ends[columns[x].first] = x + 1 // of the pixels that lie between this cell and the next
 	}
+	for column := 1; column < m.Columns; column++ { // An image may have fewer pixels than cells.
+		ends[column] = max(ends[column], ends[column-1])
+	}
+	pixels = make([]uint8, m.Width*m.Height)
 	line, winners, logits := make([]float32, m.Columns*n), make([]uint8, m.Columns), make([]float32, n)
 	for y := range m.Height {
-		rows := locate(y, m.Height, m.Rows)
-		rows.mix(line, m.Values)
+		locate(y, m.Height, m.Rows).mix(line, m.Values)
 		for column := range winners {
 			winners[column] = largest(line[column*n:][:n])
 		}
-		out := pixels[y*m.Width:][:m.Width]
-		for x, c := range columns {
-			if out[x] = winners[c.first]; out[x] != winners[c.second] {
-				c.mix(logits, line)
+		out, x := pixels[y*m.Width:][:m.Width], 0
+		for column, class := range winners {
+			run := m.Width // where the pixels end that are sure to have the class
+			switch {
+			case column+1 == m.Columns:
+			case winners[column+1] == class:
+				continue
+			case column == 0:
+				run = 0
+			default:
+				run = ends[column-1]
+			}
+			fill(out[x:run], class)
+			for areas[class], x = areas[class]+run-x, run; x < ends[column]; x++ {
+				columns[x].mix(logits, line)
 				out[x] = largest(logits)
+				areas[out[x]]++
 			}
 		}
 	}
-	return pixels
+	return pixels, areas
+}
+
+// fill gives some pixels, which are 0, a class.
+func fill(pixels []uint8, class uint8) {
+	if class == 0 || len(pixels) == 0 {
+		return
+	}
+	pixels[0] = class
+	for done := 1; done < len(pixels); done *= 2 {
+		copy(pixels[done:], pixels[:done])
+	}
 }
 
 // between is the place of a pixel between two cells.

@@ -22,7 +22,7 @@ func (p Prediction) Paletted() *image.Paletted {
 // PNG returns the file of Paletted, marked as a prediction.
 func (p Prediction) PNG() ([]byte, error) {
 	var file bytes.Buffer
-	if err := png.Encode(&file, p.Paletted()); err != nil {
+	if err := (&png.Encoder{CompressionLevel: png.BestSpeed}).Encode(&file, p.Paletted()); err != nil {
 		return nil, err
 	}
 	return target.MarkPredicted(file.Bytes()), nil

@@ -34,14 +34,11 @@ func (Task) Check(names []string, c task.Calibration) error {
 
 // Predict returns a Prediction.
 func (Task) Predict(out task.Outputs, _ task.Options) task.Prediction {
-	m := target.Mask{Width: out.Map.Width, Height: out.Map.Height, Classes: out.Names, Pixels: Decode(out.Map)}
-	var pixels [256]int
-	for _, k := range m.Pixels {
-		pixels[k]++
-	}
+	pixels, areas := decode(out.Map)
+	m := target.Mask{Width: out.Map.Width, Height: out.Map.Height, Classes: out.Names, Pixels: pixels}
 	p := Prediction{Areas: make(map[string]float64, len(m.Classes)), Mask: m}
 	for k, name := range m.Classes {
-		p.Areas[name] = float64(pixels[k]) / float64(len(m.Pixels))
+		p.Areas[name] = float64(areas[k]) / float64(len(m.Pixels))
 	}
 	return p
 }
