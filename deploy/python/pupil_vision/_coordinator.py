@@ -54,6 +54,8 @@ class Train(TypedDict, total=False):
     "choose a student and input size that take at most this many milliseconds per image, on one core of this machine"
     memory: Text
     "memory to plan for, e.g. 16GB"
+    min_recall: Items
+    "find at least this share of a class, a tag or a kind of box in new images, e.g. defective=0.98, at the price of false alarms (repeatable, or none; default: that of the student that the job goes on from; docs/inspection.md)"
     minutes: float
     "time budget for everything but downloads, in minutes"
     network: Text
@@ -133,6 +135,8 @@ class Update(TypedDict, total=False):
     "what the labels depend on, so that training never changes it: any of orientation, size, edges and colour, separated by commas (in addition to those that the labelled images show to matter; docs/views.md)"
     memory: Text
     "memory to plan for, e.g. 16GB"
+    min_recall: Items
+    "find at least this share of a class, a tag or a kind of box in new images, e.g. defective=0.98, at the price of false alarms (repeatable, or none; default: that of the student that the job goes on from; docs/inspection.md)"
     minutes: float
     "time budget for everything but downloads, in minutes"
     network: Text
