@@ -174,23 +174,12 @@ func (in *interval) block(p *draft, low []int32) bool {
 		return false
 	}
 	for k := 1; k < 64; {
-		queue = peek(data, at)
 		if k >= len(low) {
-			// An entry is taken only if the block cannot end before its last code. Two of them fit into the queue.
-			first := p.skips[queue>>(64-skipBits)]
-			if next := k + int(first.passed); next < 64 {
-				if at, k = at+int(first.bits), next; first.ends {
-					break
-				}
-				second := p.skips[queue<<(first.bits&63)>>(64-skipBits)]
-				if next += int(second.passed); next < 64 {
-					if at, k = at+int(second.bits), next; second.ends {
-						break
-					}
-				}
-				continue
+			if at, k = p.skips.pass(data, at, k); k >= endOfBlock {
+				break
 			}
 		}
+		queue = peek(data, at)
 		if symbol, length = p.ac.next(queue); length == 0 {
 			return false
 		}
@@ -208,34 +197,52 @@ func (in *interval) block(p *draft, low []int32) bool {
 	return at <= in.bits
 }
 
-// skipBits is how many bits a skipTable looks at.
-const skipBits = 12
+// A skipTable looks at skipBits, and an entry passes mostSkipped at most, so that a peek has enough for four.
+const skipBits, mostSkipped = 12, 14
 
 // skipTable says, for the next bits, what the codes that they hold entirely add up to. The last code's value may lie beyond them.
 type skipTable [1 << skipBits]struct {
 	bits   uint8
-	passed uint8 // coefficients; 64 or more: the first code is too long, or damaged
-	ends   bool  // the last code is the end of the block
-	_      uint8
+	passed uint8 // coefficients, and endOfBlock more if that is the last code; 64: the first code is too long, or damaged
 }
 
 func newSkipTable(ac *huffmanTable) *skipTable {
 	t := new(skipTable)
 	for window := range t {
-		e, bits, passed := &t[window], 0, 0
-		for bits < skipBits && !e.ends {
+		bits, passed := 0, 0
+		for bits < skipBits && passed < endOfBlock {
 			symbol, length := ac.next(uint64(window) << (64 - skipBits + bits))
-			size := int(symbol & 15)
-			if length == 0 || bits+length > skipBits || size == 0 && symbol != 0 && symbol != 0xf0 {
+			size, step := int(symbol&15), int(symbol>>4)+1
+			if length == 0 || bits+length > skipBits || bits+length+size > mostSkipped || size == 0 && symbol != 0 && symbol != 0xf0 || passed+step >= 64 {
 				break
 			}
-			if bits, e.ends = bits+length+size, symbol == 0; !e.ends {
-				passed += int(symbol>>4) + 1
+			if bits += length + size; symbol == 0 {
+				step = endOfBlock
 			}
+			passed += step
 		}
-		if e.bits, e.passed = uint8(bits), uint8(passed); bits == 0 {
-			e.passed = 64
+		if bits == 0 {
+			passed = 64
 		}
+		t[window].bits, t[window].passed = uint8(bits), uint8(passed)
 	}
 	return t
+}
+
+// pass goes on from coefficient k at some bit. It stops after the end of the block, for which k is endOfBlock, or before a code that must be read by itself.
+func (t *skipTable) pass(data []byte, at, k int) (int, int) {
+	for {
+		queue := peek(data, at)
+		for range 4 {
+			e := t[queue>>(64-skipBits)]
+			next := k + int(e.passed)
+			if next >= 64 {
+				if next&^63 == endOfBlock {
+					return at + int(e.bits), endOfBlock
+				}
+				return at, k // The last coefficient may come within the entry.
+			}
+			at, k, queue = at+int(e.bits), next, queue<<(e.bits&63)
+		}
+	}
 }

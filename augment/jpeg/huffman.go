@@ -69,10 +69,8 @@ func (t *huffmanTable) buildWhole() {
 
 // extend is the value of size bits (F.2.2.1, figure F.12): those below half of their range are negative.
 func extend(v int32, size int) int32 {
-	if v < 1<<(size-1) {
-		return v - 1<<size + 1
-	}
-	return v
+	negative := v>>((size-1)&31) - 1 // all bits, or none; a branch would be guessed wrong half of the time
+	return v + negative&(1-1<<(size&31))
 }
 
 // bits is the scan's data as a queue of bits.

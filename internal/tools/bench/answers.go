@@ -15,7 +15,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pupil/augment"
 	"pupil/internal/cli/config"
+	"pupil/internal/model/inference"
+	"pupil/worker/export"
 	"pupil/worker/student"
 )
 
@@ -97,9 +100,26 @@ func (a answering) peer(ctx context.Context, way, model string) (*entrant, error
 	return p.entrant(way, a.times), p.call(way, object{"model": model, "file": a.file, "programs": a.programs, "folder": a.folder}, nil)
 }
 
+// openVINO runs the model as plain ONNX, which takes normalised pixels.
 func (a answering) openVINO(ctx context.Context) (*entrant, error) {
+	m, err := inference.Open(ctx, a.model)
+	if err != nil {
+		return nil, err
+	}
 	exported := filepath.Join(a.folder, "model.onnx")
-	if err := a.run(ctx, "export", a.model, "--for", "onnxruntime", "--out", exported, "--replace", "--images", a.file); err != nil {
+	if m.Dense() { // The file must see as many pixels of this image as Pupil does.
+		data, _ := os.ReadFile(a.file) // Decode reports that.
+		img, err := augment.Decode(data, 1)
+		if err != nil {
+			return nil, err
+		}
+		m.Config.Aspect = float64(img.Width) / float64(img.Height)
+	}
+	data, err := export.ONNX(m.Network, m.State, export.Config{Model: m.Config, Fold: true, Own: true})
+	if err == nil {
+		err = os.WriteFile(exported, data, 0o600)
+	}
+	if err != nil {
 		return nil, err
 	}
 	return a.peer(ctx, "openvino", exported)
