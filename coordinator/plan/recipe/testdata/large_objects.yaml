@@ -17,6 +17,7 @@ student:
   aligned: true # a box's score learns how well the box fits
   channels: 3 # colour
   init: start # initial weights
+  draft: true # it will read large photographs at a fraction of their size, which is much faster
   freeze: 2 # number of early stages to freeze, which speeds up training
   freeze_norms: true # keep the pretrained batch norm statistics
 batch: 8 # images per step

@@ -19,6 +19,7 @@ student:
   decoder: 4 # stride of its output map
   channels: 3 # colour
   init: start # initial weights
+  draft: true # it will read large photographs at a fraction of their size, which is much faster
   freeze: 2 # number of early stages to freeze, which speeds up training
   freeze_norms: true # keep the pretrained batch norm statistics
 batch: 16 # images per step

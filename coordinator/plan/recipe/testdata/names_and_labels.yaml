@@ -22,6 +22,7 @@ student:
   train_size: 256 # of its views in training, which are crops and so need fewer
   channels: 3 # colour
   init: start # initial weights
+  draft: true # it will read large photographs at a fraction of their size, which is much faster
   freeze: 3 # number of early stages to freeze, which speeds up training
   freeze_norms: true # keep the pretrained batch norm statistics
 batch: 32 # images per step

@@ -13,6 +13,7 @@ student:
   width: 0.5 # channel multiplier; wider is more accurate but slower
   size: 128 # input size in pixels; images are resized to it
   channels: 3 # colour
+  draft: true # it will read large photographs at a fraction of their size, which is much faster
 batch: 64 # images per step
 lanes: 2 # parts of each batch, which workers and threads compute in parallel
 wide_statistics: true # keeps the batch norms' small variances accurate with many lanes
