@@ -138,8 +138,7 @@ func (f format) read(data []byte, channels int, t toneMap, most int, by Decoding
 // size returns an image's, also that of a JPEG which only package augment/jpeg reads.
 func (f format) size(data []byte) (image.Config, error) {
 	c, err := f.config(bytes.NewBuffer(data))
-	var rare jpeg.UnsupportedError
-	if errors.As(err, &rare) {
+	if _, ok := errors.AsType[jpeg.UnsupportedError](err); ok {
 		if width, height, ok := fast.Size(data); ok {
 			return image.Config{Width: width, Height: height}, nil
 		}
@@ -179,8 +178,7 @@ func Describe(data []byte) (name string, width, height int, err error) {
 
 // inWords says what the decoders mean by an unexpected end, and what to do about a rare kind of JPEG.
 func inWords(err error) error {
-	var rare jpeg.UnsupportedError
-	if errors.As(err, &rare) {
+	if _, ok := errors.AsType[jpeg.UnsupportedError](err); ok {
 		return fmt.Errorf("%w; save it again, as RGB and without special options", err)
 	}
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {

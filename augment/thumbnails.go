@@ -10,7 +10,7 @@ func DecodeAtLeast(data []byte, channels, side int) (*Image, error) {
 			return (*Image)(m).Convert(channels).upright(f.orientation(data)), nil
 		}
 	}
-	m, _, err := Interpolated.decode(data, channels, toneMap{Tones: Tones{Background: Grey}, under: midGrey, own: true}, 0)
+	m, _, err := Interpolated.decode(data, channels, toneMap{Background: Grey, under: midGrey, own: true}, 0)
 	return m, err
 }
 

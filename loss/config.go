@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 )
 
 // Names of the terms.
@@ -281,10 +282,8 @@ func (f *faults) finite(field string, values []float64) {
 }
 
 func (f *faults) oneOf(field, v string, known ...string) {
-	for _, k := range known {
-		if v == k {
-			return
-		}
+	if slices.Contains(known, v) {
+		return
 	}
 	f.add("%s is %q: give one of %q", field, v, known)
 }

@@ -23,6 +23,9 @@ jobs:
         with:
           go-version-file: go.mod
           cache: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       - run: make test
       - run: make assets VERSION="$GITHUB_REF_NAME"
         env:

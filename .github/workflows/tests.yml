@@ -19,17 +19,24 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     container:
-      image: golang:1.26-bookworm
+      image: python:3.14-bookworm
       options: --init --privileged # to reap orphaned processes, and to make network namespaces
     steps:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # the upgrade tests build earlier releases
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+          cache: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - uses: actions/cache@v4
         with:
           path: |
-            /go/pkg/mod
+            ~/go/pkg/mod
             ~/.cache/go-build
             ~/.cache/pupil/tools
           key: go-${{ hashFiles('go.sum', 'Makefile') }}

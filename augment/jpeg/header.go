@@ -77,7 +77,7 @@ func Size(data []byte) (width, height int, ok bool) {
 	if len(data) < 4 || data[0] != 0xff || data[1] != markerSOI {
 		return 0, 0, false
 	}
-	d := &decoder{bits: bits{data: data, pos: 2}, several: true}
+	d := &decoder{data: data, pos: 2, several: true}
 	marker, segment, ok := d.segment()
 	for ok && (marker < markerSOF0 || marker > markerSOF2) {
 		marker, segment, ok = d.segment()

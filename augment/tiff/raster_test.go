@@ -107,7 +107,7 @@ func TestDamagedRasters(t *testing.T) {
 // Without a background in the job, alpha beside grey stays unread, so that such jobs keep their results.
 func TestGreyWithAlpha(t *testing.T) {
 	for background, want := range map[string][]uint8{"": {9, 9}, augment.White: {9, 255}} {
-		p, _ := augment.New(augment.Config{Size: 1, Channels: 1, Tones: augment.Tones{Background: background}})
+		p, _ := augment.New(augment.Config{Size: 1, Channels: 1, Background: background})
 		if m, _, err := p.Decode(augment.Interpolated, rasters["grey and alpha"].file, 1, 0); err != nil || !slices.Equal(m.Pix, want) {
 			t.Errorf("on %q: %v, %v", background, m, err)
 		}

@@ -10,7 +10,7 @@ import (
 
 func TestDeletedRunLeavesNoWorkerOut(t *testing.T) {
 	s, now := cluster.New(), time.Unix(1, 0)
-	submit := cluster.Submit{Submission: cluster.Submission{Run: "a", Spec: &job.Spec{Lanes: 1}, MinWorkers: 1, Restore: -1}}
+	submit := cluster.Submit{Run: "a", Spec: &job.Spec{Lanes: 1}, MinWorkers: 1, Restore: -1}
 	for _, c := range []cluster.Command{
 		cluster.Join{Worker: "w", Session: "s"},
 		submit,

@@ -26,9 +26,9 @@ func Example() {
 			}
 		}
 	}
-	happens(cluster.Submit{Submission: cluster.Submission{
+	happens(cluster.Submit{
 		Run: "digits", Spec: &job.Spec{Lanes: 8}, MinWorkers: 1, Restore: -1,
-	}})
+	})
 	happens(cluster.Join{Worker: "w0", Session: "5e55", Host: "host", PID: 1, Threads: 2, Kernel: "avx2"})
 	happens(cluster.Lost{Worker: "w0", Session: "5e55", Reason: "its connection closed"})
 	happens(cluster.Join{Worker: "w1", Session: "0dd5", Host: "other", PID: 2, Threads: 2, Kernel: "avx2"})

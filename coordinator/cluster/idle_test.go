@@ -38,7 +38,7 @@ func TestIdle(t *testing.T) {
 		return cluster.Join{Worker: id, Session: "s", Host: "h", PID: 1, Threads: 1, Kernel: kernel, Numerics: numerics, Build: "v9"}
 	}
 	submit := func(run string, lanes, least, most int) cluster.Submit {
-		return cluster.Submit{Submission: cluster.Submission{Run: run, Spec: &job.Spec{Lanes: lanes}, MinWorkers: least, MaxWorkers: most, Restore: -1}}
+		return cluster.Submit{Run: run, Spec: &job.Spec{Lanes: lanes}, MinWorkers: least, MaxWorkers: most, Restore: -1}
 	}
 	says := func(worker, want string) {
 		t.Helper()
@@ -75,7 +75,7 @@ func TestIdleAside(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	does(cluster.Submit{Submission: cluster.Submission{Run: "a", Spec: &job.Spec{Lanes: 2}, MinWorkers: 1, Restore: -1}})
+	does(cluster.Submit{Run: "a", Spec: &job.Spec{Lanes: 2}, MinWorkers: 1, Restore: -1})
 	does(cluster.Join{Worker: "w0", Session: "s"})
 	does(cluster.Join{Worker: "w1", Session: "s"})
 	does(cluster.Planned{Run: "a", Plan: cluster.Plan{Generation: 1, Members: []cluster.Member{{Worker: "w0", Lanes: []int{0, 1}}}}})
@@ -101,7 +101,7 @@ func TestSurplus(t *testing.T) {
 	if text := cluster.Surplus(spec, 16); !strings.HasPrefix(text, "the job has 2 lanes, so 14 of the 16 workers will be idle;") {
 		t.Errorf("16 workers: %s", text)
 	}
-	r := cluster.Run{Submission: cluster.Submission{Run: "a", Spec: spec}, Plan: &cluster.Plan{Members: make([]cluster.Member, 4)}}
+	r := cluster.Run{Run: "a", Spec: spec, Plan: &cluster.Plan{Members: make([]cluster.Member, 4)}}
 	if text := r.Laneless(); text != "a has 2 lanes for its 4 workers" {
 		t.Error(text)
 	}

@@ -23,7 +23,7 @@ func TestLookUnderAnySequence(t *testing.T) {
 			}
 		}
 		spec := &job.Spec{Lanes: 1, Teacher: &job.Teacher{Only: true}}
-		apply(cluster.Submit{Submission: cluster.Submission{Run: "a", Spec: spec, MinWorkers: 1, Restore: -1}})
+		apply(cluster.Submit{Run: "a", Spec: spec, MinWorkers: 1, Restore: -1})
 		for turn := 0; s.Run("a").Phase != cluster.Finished; turn++ {
 			id := fmt.Sprint("w", draw.IntN(15))
 			switch w := s.Worker(id); {
@@ -35,9 +35,9 @@ func TestLookUnderAnySequence(t *testing.T) {
 				apply(cluster.Lost{Worker: id, Reason: "killed"})
 			case w.Task.Run != "":
 				stored[w.Task.Shard]++
-				apply(cluster.Looked{Looked: wire.Looked{
-					Worker: id, Session: "s", Looking: wire.Looking{Turn: w.Task.Turn, Images: images}, Done: w.Task.Shard == wire.Gather,
-				}})
+				apply(cluster.Looked{
+					Worker: id, Session: "s", Turn: w.Task.Turn, Images: images, Done: w.Task.Shard == wire.Gather,
+				})
 			}
 			for d, _ := cluster.Decide(s, now, cluster.DefaultConfig()); d.Command != nil; d, _ = cluster.Decide(s, now, cluster.DefaultConfig()) {
 				apply(d.Command)
@@ -76,9 +76,9 @@ func TestLastPackerGathers(t *testing.T) {
 	}
 	apply(cluster.Join{Worker: "fast", Session: "s"})
 	apply(cluster.Join{Worker: "slow", Session: "s"})
-	apply(cluster.Submit{Submission: cluster.Submission{Run: "a", Spec: &job.Spec{Lanes: 1, Pack: &job.Pack{}}, MinWorkers: 1, Restore: -1}})
+	apply(cluster.Submit{Run: "a", Spec: &job.Spec{Lanes: 1, Pack: &job.Pack{}}, MinWorkers: 1, Restore: -1})
 	for _, id := range []string{"fast", "slow"} {
-		apply(cluster.Looked{Looked: wire.Looked{Worker: id, Session: "s", Looking: wire.Looking{Turn: s.Worker(id).Task.Turn, Images: 64}}})
+		apply(cluster.Looked{Worker: id, Session: "s", Turn: s.Worker(id).Task.Turn, Images: 64})
 	}
 	if task := s.Worker("slow").Task; task.Run != "a" || task.Shard != wire.Gather {
 		t.Errorf("the last packer has %+v", task)
@@ -93,7 +93,7 @@ func TestExtractOnAll(t *testing.T) {
 			cluster.Join{Worker: "a", Session: "s"},
 			cluster.Join{Worker: "b", Session: "s"},
 			cluster.Join{Worker: "c", Session: "s"},
-			cluster.Submit{Submission: cluster.Submission{Run: "r", Spec: spec, MinWorkers: 1, MaxWorkers: 1, ExtractOnAll: all, Restore: -1}},
+			cluster.Submit{Run: "r", Spec: spec, MinWorkers: 1, MaxWorkers: 1, ExtractOnAll: all, Restore: -1},
 		} {
 			advance(t, s, now, c)
 		}

@@ -10,7 +10,7 @@ import (
 // A worker that prepares is told of its share, rounded up, among the members and itself.
 func TestShare(t *testing.T) {
 	for _, x := range []struct{ lanes, members, want int }{{8, 0, 8}, {8, 1, 4}, {8, 2, 3}, {8, 7, 1}, {8, 12, 1}} {
-		r := &cluster.Run{Submission: cluster.Submission{Spec: &job.Spec{Lanes: x.lanes}}}
+		r := &cluster.Run{Spec: &job.Spec{Lanes: x.lanes}}
 		if x.members > 0 {
 			r.Plan = &cluster.Plan{Members: make([]cluster.Member, x.members)}
 		}

@@ -49,9 +49,9 @@ func (m *team) do(c cluster.Command) {
 }
 
 func (m *team) submit(name, submitter string, steps, least, priority int) {
-	m.do(cluster.Submit{Submission: cluster.Submission{
+	m.do(cluster.Submit{
 		Run: name, Submitter: submitter, Spec: &job.Spec{Lanes: 8, Steps: steps}, MinWorkers: least, Priority: priority, Restore: -1,
-	}})
+	})
 }
 
 // work lets some time pass.
@@ -68,7 +68,7 @@ func (m *team) work(d time.Duration) {
 		for _, w := range before.Workers {
 			if o := before.Order(w.ID); o.Instruction == cluster.See {
 				m.waited[o.Run] = 0
-				m.do(cluster.Looked{Looked: wire.Looked{Worker: w.ID, Session: "s", Looking: wire.Looking{Turn: o.Task.Turn, Images: 600}, Done: o.Task.Shard == wire.Gather}})
+				m.do(cluster.Looked{Worker: w.ID, Session: "s", Turn: o.Task.Turn, Images: 600, Done: o.Task.Shard == wire.Gather})
 			} else if o.Instruction == cluster.Ready && !w.Prepared && o == m.state.Order(w.ID) {
 				m.do(cluster.Prepared{Worker: w.ID, Session: "s", Run: o.Run})
 			}

@@ -15,7 +15,7 @@ import (
 // goldenState has something in every field.
 func goldenState() *cluster.State {
 	s := newScript()
-	for _, line := range strings.Split(`submit a min=2 lanes=3 restore=4
+	for line := range strings.SplitSeq(`submit a min=2 lanes=3 restore=4
 join w0
 join w1
 lost w9 exit status 1

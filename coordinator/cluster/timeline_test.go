@@ -28,12 +28,12 @@ func TestTimeline(t *testing.T) {
 	used := func(seconds float64) *phases.Usage { return &phases.Usage{{Worker: "w", Threads: 2, CPU: seconds}} }
 	looked := func(done bool, seconds float64) cluster.Command {
 		progress := wire.Looking{Turn: s.Worker("w").Task.Turn, Images: 10}
-		return cluster.Looked{Looked: wire.Looked{Worker: "w", Session: "s", Looking: progress, Done: done}, Usage: used(seconds)}
+		return cluster.Looked{Worker: "w", Session: "s", Looking: progress, Done: done, Usage: used(seconds)}
 	}
-	after(0, cluster.Submit{Submission: cluster.Submission{
+	after(0, cluster.Submit{
 		Run: "a", Spec: &job.Spec{Lanes: 1, Teacher: &job.Teacher{Once: true}}, MinWorkers: 1, Restore: -1,
 		Planning: &phases.Timeline{Phases: []phases.Phase{{Name: phases.Reading, Seconds: 7}}},
-	}})
+	})
 	after(1, cluster.Join{Worker: "w", Session: "s"})
 	after(10, looked(false, 20))
 	after(2, looked(true, 2))

@@ -15,7 +15,7 @@ func TestGoingFurther(t *testing.T) {
 		0.80: "  coordinator train photos cars-longer --start-from cars/student --minutes 120 --unlabelled more --about=cars --small=true\n",
 		0.89: "",
 	} {
-		s := &evaluate.Summary{Student: "cars/student", Report: evaluate.Report{Classifier: &wire.Classifier{Teacher: new(0.91), Accuracy: &student}}}
+		s := &evaluate.Summary{Student: "cars/student", Classifier: &wire.Classifier{Teacher: new(0.91), Accuracy: &student}}
 		if _, got, _ := strings.Cut(goingFurther(s, c, []string{"--about=cars", "--matters=size", "--minutes=30", "--small=true", "--start-from=old"}), "\n"); got != want {
 			t.Errorf("for a student at %g: %q, want %q", student, got, want)
 		}

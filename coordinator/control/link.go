@@ -3,7 +3,6 @@ package control
 import (
 	"errors"
 	"fmt"
-	"net"
 	"net/url"
 	"strings"
 	"time"
@@ -42,7 +41,7 @@ func NewRemote(address string, users Credentials, tls *certificate.Source) (*Rem
 	if err := users.Validate(); err != nil {
 		return nil, err
 	}
-	for _, a := range strings.Split(address, ",") {
+	for a := range strings.SplitSeq(address, ",") {
 		u, err := url.Parse(a)
 		if err != nil || u.Host == "" || u.Scheme != "nats" && u.Scheme != "tls" {
 			return nil, fmt.Errorf("%q is not a valid broker address; use nats://host:port", a)
@@ -65,7 +64,7 @@ func (r *Remote) connect(user string, failed nats.ErrHandler) (*nats.Conn, error
 	options := []nats.Option{
 		nats.MaxReconnects(-1), nats.ReconnectWait(wait), nats.ReconnectJitter(wait/2, wait/2),
 		nats.ReconnectBufSize(-1), // what is sent without a connection is lost; orders are repeated, see give
-		nats.SetCustomDialer(&hostport.Dialer{Dialer: net.Dialer{Timeout: nats.DefaultTimeout}}), nats.SkipHostLookup(),
+		nats.SetCustomDialer(&hostport.Dialer{Timeout: nats.DefaultTimeout}), nats.SkipHostLookup(),
 	}
 	options = append(options, secure(r.tls))
 	return dial(r.url, r.users, user, failed, options...)

@@ -112,7 +112,7 @@ func TestBefore(t *testing.T) {
 func state(phase cluster.Phase, storage string) func() *cluster.State {
 	s := cluster.New()
 	s.Runs = []cluster.Run{{
-		Submission: cluster.Submission{Run: "r", Storage: storage}, Phase: phase,
+		Run: "r", Storage: storage, Phase: phase,
 		Plan: &cluster.Plan{Generation: 1, Members: []cluster.Member{{Worker: "w"}}},
 	}}
 	return func() *cluster.State { return s }

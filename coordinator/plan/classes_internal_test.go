@@ -29,7 +29,7 @@ func TestAffordHead(t *testing.T) {
 		stays, refused bool
 	}{{"", 300, 0.1, true, false}, {"", 2000, 1, false, false}, {"", 2000, 5, true, false}, {"", 2001, 600, false, false}, {"mine", 2000, 1, true, false}, {"mine", 2001, 600, true, true}} {
 		m := newStages(t, Config{Teacher: c.teacher, Minutes: c.minutes}).count(slices.Repeat([]int{5}, c.classes)...)
-		got, err := m.selector().affordHead(m.d.with(teaching{network: network{model: &recipe.Model{}}, head: true}))
+		got, err := m.selector().affordHead(m.d.with(teaching{model: &recipe.Model{}, head: true}))
 		if (err != nil) != c.refused || got.head != c.stays || (got.model != nil) != c.stays || (m.said() == "") != c.stays {
 			t.Errorf("%+v: head %v, notices %q, %v", c, got.head, m.said(), err)
 		}

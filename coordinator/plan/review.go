@@ -56,7 +56,7 @@ func (p planner) reviewer(ctx context.Context, d draft) (teaching, error) {
 	if !(allowance{p.budget.share(share), 1}).covers(bestPace(d.views.Side, speed.whole())/faster, d.split.train.images+d.split.test.images) {
 		return d.teacher, nil
 	}
-	t, looking := teaching{network: network{model: start}, head: true}, &selector{planner: p, checked: true}
+	t, looking := teaching{model: start, head: true}, &selector{planner: p, checked: true}
 	result, err := looking.extract(ctx, d.with(t), "looking for series", extract.TeachConfig{Minutes: p.budget.share(2 * share), HeldOut: true})
 	if err != nil {
 		return t, err

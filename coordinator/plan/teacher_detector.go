@@ -267,7 +267,7 @@ func (v *surveyor) findClasses(ctx context.Context, s *dataset.Source) error {
 // no use for that may still get a head on its patches, unless it gives nothing but boxes.
 func (s *selector) chooseTrained(d draft, named []string) (teaching, error) {
 	m := d.teacher.model
-	t := teaching{network: network{model: m}, head: true, detects: true, inRun: true}
+	t := teaching{model: m, head: true, detects: true, inRun: true}
 	t.prompt, t.descriptions = ownNames, cmp.Or(d.teacher.descriptions, classname.Descriptions(s.Descriptions).String())
 	sources, err := classname.Parse(t.descriptions)
 	if err != nil {

@@ -71,7 +71,7 @@ func (s *nameServer) serve() error {
 
 func (s *nameServer) answer(m dnsmessage.Message) ([]byte, error) {
 	q := m.Questions[0]
-	m = dnsmessage.Message{Header: dnsmessage.Header{ID: m.ID, Response: true, Authoritative: true}, Questions: m.Questions}
+	m = dnsmessage.Message{ID: m.ID, Response: true, Authoritative: true, Questions: m.Questions}
 	if q.Type != dnsmessage.TypeSRV || q.Name.String() != record {
 		m.RCode = dnsmessage.RCodeNameError
 		return m.Pack()

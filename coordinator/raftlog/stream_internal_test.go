@@ -39,7 +39,7 @@ func TestCloseWaitsForHeartbeats(t *testing.T) {
 			handled.Store(true)
 		}
 	})
-	heartbeat := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{Addr: []byte(leader.LocalAddr())}, Term: 2}
+	heartbeat := &raft.AppendEntriesRequest{Addr: []byte(leader.LocalAddr()), Term: 2}
 	go leader.AppendEntries("follower", follower.LocalAddr(), heartbeat, new(raft.AppendEntriesResponse))
 
 	<-begun

@@ -106,8 +106,8 @@ func (s *server) admission() (any, error) {
 	}
 	a := roster.Admission{
 		Authority: string(s.config.TLS.Bundle()), Key: string(ca.Key), Members: append(s.others(), s.self()),
-		Secrets:  map[string]string{roster.TokenFlag: s.config.Token},
-		Settings: roster.Settings{Storage: s.config.Storage, MovedFrom: s.moved().From, Flags: s.config.Inherited},
+		Secrets: map[string]string{roster.TokenFlag: s.config.Token},
+		Storage: s.config.Storage, MovedFrom: s.moved().From, Flags: s.config.Inherited,
 	}
 	if s.config.WorkerToken != "" {
 		a.Secrets[roster.WorkerTokenFlag] = s.config.WorkerToken

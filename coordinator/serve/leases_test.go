@@ -34,7 +34,7 @@ type planner struct {
 }
 
 func (c *cluster3) planner(client *api.Client) *planner {
-	p := &planner{Client: remote.Client{API: client, Notice: func(string) {}, Meter: func(string, string) task.Progress { return unseen{} }}}
+	p := &planner{API: client, Notice: func(string) {}, Meter: func(string, string) task.Progress { return unseen{} }}
 	p.Plan(&p.config)
 	c.t.Cleanup(func() { p.Release(c.t.Context()) })
 	return p

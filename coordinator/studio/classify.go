@@ -7,7 +7,6 @@ import (
 	"io"
 	"strings"
 
-	"pupil/coordinator/studio/album"
 	"pupil/internal/base/system"
 	"pupil/internal/data/source"
 	"pupil/internal/model"
@@ -60,7 +59,7 @@ func classify(ctx context.Context, folder string, q question) ([]Answer, error) 
 		if r.Broken == nil {
 			said, label := p.Predict(r).(classes.Prediction), inference.ClassName(set.Classes, r.Label)
 			answers = append(answers, Answer{
-				Path: album.Path{Class: label, Name: strings.TrimPrefix(r.Name, label+"/")}, Guesses: said.Classes, None: said.None, AnsweredBy: said.AnsweredBy, Explanation: r.Explanation,
+				Class: label, Name: strings.TrimPrefix(r.Name, label+"/"), Guesses: said.Classes, None: said.None, AnsweredBy: said.AnsweredBy, Explanation: r.Explanation,
 			})
 		}
 		return nil

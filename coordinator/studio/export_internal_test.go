@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"pupil/coordinator/plan"
-	"pupil/coordinator/studio/album"
 	"pupil/internal/model"
 	"pupil/internal/net/target"
 	"pupil/internal/tools/testfile"
@@ -66,7 +65,7 @@ func TestBetterWithOtherClasses(t *testing.T) {
 	for i, right := range []int{95, 90, 60} {
 		names, answers := []string{"a", "b", "c"}[:min(3, 2+i)], []Answer{}
 		for n := range 100 {
-			answers = append(answers, Answer{Path: album.Path{Class: "a"}, Guesses: []model.Guess{{Class: names[min(1, n/right)]}}})
+			answers = append(answers, Answer{Class: "a", Guesses: []model.Guess{{Class: names[min(1, n/right)]}}})
 		}
 		made := &plan.Result{Classes: names, Warnings: []string{"this machine is busy with other work; the time estimate assumes that it is idle"}}
 		for name, v := range map[string]any{requestFile: request{Made: made}, answersFile: answers, "run/summary.json": nil, "job/job.yaml": map[string]string{"name": "x"}} {

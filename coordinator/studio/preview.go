@@ -176,7 +176,7 @@ func (s *Studio) watchClasses(ctx context.Context, number int, used map[album.Su
 	for _, t := range subset.Spread(tiles, mostScored) {
 		file, err := s.project.file(t.Path)
 		if err == nil && isThere(file) && linkOrCopy(file, filepath.Join(linked, strconv.Itoa(len(w.images))+filepath.Ext(file))) == nil {
-			w.images, w.labels = append(w.images, annotated{File: album.File{Path: t.Path}}), append(w.labels, t.Guess)
+			w.images, w.labels = append(w.images, annotated{Path: t.Path}), append(w.labels, t.Guess)
 		}
 	}
 	return w
@@ -192,7 +192,7 @@ func (p *Project) heldOut(ctx context.Context, number int) (tiles []album.Tile) 
 	for _, n := range numbers {
 		if sample, _, err := test.Sample(ctx, n); err == nil {
 			class, name, _ := strings.Cut(sample.Name, "/")
-			tiles = append(tiles, album.Tile{Path: album.Path{Class: class, Name: name}, Guess: class})
+			tiles = append(tiles, album.Tile{Class: class, Name: name, Guess: class})
 		}
 	}
 	return tiles

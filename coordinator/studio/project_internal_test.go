@@ -42,7 +42,7 @@ func describe(t *testing.T, class, name string, data []byte) Upload {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Upload{Planned: Planned{Class: class, Name: name, Archive: isArchive(name)}, Size: int64(len(data)), Mark: mark}
+	return Upload{Class: class, Name: name, Archive: isArchive(name), Size: int64(len(data)), Mark: mark}
 }
 
 // TestUploadGoesOn: what has come is not sent again, neither of a file that was broken off nor of one that is here.

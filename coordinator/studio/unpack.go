@@ -242,7 +242,7 @@ func (p *Project) add(ctx context.Context, class string, m dataset.Image) (name 
 	if name = m.Name; p.located.Load() { // its folders are those of a format, such as images/train
 		name = path.Base(name)
 	}
-	name, known, err := p.keep(file, Upload{Planned: Planned{Class: class, Name: imageName(name)}, Size: int64(len(data)), Mark: mark})
+	name, known, err := p.keep(file, Upload{Class: class, Name: imageName(name), Size: int64(len(data)), Mark: mark})
 	if err != nil {
 		return "", 0, false, fmt.Errorf("%s: %w", m.Origin, err)
 	}

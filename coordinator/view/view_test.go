@@ -29,7 +29,7 @@ func TestUnsaved(t *testing.T) {
 			t.Errorf("after %+v the run says %q", c, r.Unsaved)
 		}
 	}
-	does(cluster.Submit{Submission: cluster.Submission{Run: "r", Spec: &job.Spec{Lanes: 1}, MinWorkers: 1, Restore: -1}}, false)
+	does(cluster.Submit{Run: "r", Spec: &job.Spec{Lanes: 1}, MinWorkers: 1, Restore: -1}, false)
 	does(cluster.Join{Worker: "w0", Session: "s"}, false)
 	does(cluster.Planned{Run: "r", Plan: cluster.Plan{Generation: 1, Members: []cluster.Member{{Worker: "w0", Lanes: []int{0}}}}}, false)
 	does(cluster.Checkpointed{Run: "r", Generation: 1, Step: 10}, false)
@@ -40,7 +40,7 @@ func TestUnsaved(t *testing.T) {
 
 // TestStalled: a run that is stalled says why, in place of its last rate.
 func TestStalled(t *testing.T) {
-	r := cluster.Run{Submission: cluster.Submission{Run: "r", Spec: &job.Spec{}}, Phase: cluster.Running, Plan: &cluster.Plan{Members: []cluster.Member{{}}}}
+	r := cluster.Run{Run: "r", Spec: &job.Spec{}, Phase: cluster.Running, Plan: &cluster.Plan{Members: []cluster.Member{{}}}}
 	st := control.Status{State: &cluster.State{Runs: []cluster.Run{r}}, Reports: map[string]*wire.Report{"r": {Step: 1, Total: 24, Images: 8, Seconds: 1}}}
 	if v := view.Status("c0", st).Runs[0]; v.Stalled || v.ETASeconds != 23 {
 		t.Errorf("%+v", v)
@@ -54,12 +54,12 @@ func TestStalled(t *testing.T) {
 // TestSlowNetwork: the network is the limit if all workers wait for it, and the advice is only what the run does not do yet.
 func TestSlowNetwork(t *testing.T) {
 	slow := func(rank int, brokered []string, exposed ...float64) *api.SlowNetwork {
-		r := cluster.Run{Submission: cluster.Submission{Run: "r", Spec: &job.Spec{GradientRank: rank}}, Phase: cluster.Running, Plan: &cluster.Plan{}}
+		r := cluster.Run{Run: "r", Spec: &job.Spec{GradientRank: rank}, Phase: cluster.Running, Plan: &cluster.Plan{}}
 		st := control.Status{Brokered: brokered, Reports: map[string]*wire.Report{"r": {Step: 1, Total: 24, Images: 8, Seconds: 2}}}
 		for i, seconds := range exposed {
 			id := fmt.Sprint("w", i)
 			r.Plan.Members = append(r.Plan.Members, cluster.Member{Worker: id})
-			st.Workers = append(st.Workers, control.WorkerStatus{Worker: cluster.Worker{ID: id, Run: "r"}, Rank: i, Times: wire.Times{Exposed: seconds}})
+			st.Workers = append(st.Workers, control.WorkerStatus{ID: id, Run: "r", Rank: i, Times: wire.Times{Exposed: seconds}})
 		}
 		st.State = &cluster.State{Runs: []cluster.Run{r}}
 		return view.Status("c0", st).Runs[0].SlowNetwork

@@ -1,6 +1,6 @@
 module pupil/deploy/check
 
-go 1.26.8
+go 1.27.0
 
 require (
 	github.com/compose-spec/compose-go/v2 v2.16.2

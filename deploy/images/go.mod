@@ -1,6 +1,6 @@
 module pupil/deploy/images
 
-go 1.26.8
+go 1.27.0
 
 require (
 	github.com/google/go-containerregistry v0.22.1

@@ -10,7 +10,6 @@ import (
 	"pupil/internal/job"
 	"pupil/internal/job/setup"
 	"pupil/internal/job/wire"
-	"pupil/internal/net/arch"
 	"pupil/internal/net/nn"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/teststudent"
@@ -55,7 +54,7 @@ func TestNeighbours(t *testing.T) {
 func ownTeacher(t *testing.T, folder string, test bool) (*setup.Job, storage.Bucket) {
 	t.Helper()
 	c := nn.ModelConfig{
-		Config:    arch.Config{Architecture: "plain8", Width: 0.25, Size: 28, Channels: 3},
+		Architecture: "plain8", Width: 0.25, Size: 28, Channels: 3,
 		Normalize: &nn.Normalize{Mean: []float64{0.5, 0.5, 0.5}, Std: []float64{0.2, 0.2, 0.2}},
 	}
 	n, err := nn.New(c.Config)

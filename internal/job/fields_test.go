@@ -17,8 +17,8 @@ func TestFieldsAreTheSpec(t *testing.T) {
 	var want []string
 	var walk func(v reflect.Type, path string)
 	walk = func(v reflect.Type, path string) {
-		for i := range v.NumField() {
-			f := v.Field(i)
+		for f := range v.Fields() {
+			f := f
 			name := f.Tag.Get("yaml")
 			if written, _, _ := strings.Cut(f.Tag.Get("json"), ","); name != written {
 				t.Errorf("%s%s: the yaml name is %q and the json name %q", path, f.Name, name, f.Tag.Get("json"))

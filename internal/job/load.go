@@ -108,8 +108,7 @@ func (s *Spec) Validate() error {
 		return fmt.Errorf("validate job: %w", err)
 	}
 	_, err = Decode(data, "job", nil)
-	var faulty *Error
-	if errors.As(err, &faulty) {
+	if faulty, ok := errors.AsType[*Error](err); ok {
 		for i := range faulty.Faults {
 			faulty.Faults[i].Line, faulty.Faults[i].Column = 0, 0 // positions in generated JSON would not help
 		}

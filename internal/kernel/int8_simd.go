@@ -144,7 +144,7 @@ func (p *packedInt8) convolve(g Conv, x []float32, w *Quantized, e follow, y []f
 		tiles.run(whole, p.panels, e, y, ws)
 	} else {
 		t.product = productInt8{
-			product: product{lattice: g.tapped(ws), e: e, x: whole, y: y, columns: g.K},
+			lattice: g.tapped(ws), e: e, x: whole, y: y, columns: g.K,
 			filters: w, scales: scales, pixels: len(y) / g.K / g.N,
 		}
 		ws.multiplyInt8(&t.product)

@@ -23,8 +23,8 @@ func newSandwich(g kernel.Conv, act kernel.Activation, gates bool, draw, room fu
 	oh, ow := g.Out()
 	in, out, taps := g.N*g.H*g.W*g.C, g.N*oh*ow*g.C, g.R*g.S*g.C
 	s := &sandwichCheck{
-		Sandwich: kernel.Sandwich{Depthwise: g, Before: new(kernel.Norm), After: new(kernel.Norm), X: draw(in), Filters: draw(taps), Y: room(out)},
-		d:        kernel.SandwichGradients{DY: draw(out), DX: room(in), DFilters: room(taps), Before: new(kernel.NormGradient), After: new(kernel.NormGradient)},
+		Depthwise: g, Before: new(kernel.Norm), After: new(kernel.Norm), X: draw(in), Filters: draw(taps), Y: room(out),
+		d: kernel.SandwichGradients{DY: draw(out), DX: room(in), DFilters: room(taps), Before: new(kernel.NormGradient), After: new(kernel.NormGradient)},
 	}
 	for i, n := range []*kernel.Norm{s.Before, s.After} {
 		s.invStd[i], s.dgamma[i], s.dbeta[i] = room(g.C), room(g.C), room(g.C)

@@ -12,7 +12,6 @@ import (
 	"pupil/internal/data/images"
 	"pupil/internal/learn/featurecache"
 	"pupil/internal/model"
-	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
 	"pupil/internal/tools/testfile"
@@ -22,7 +21,7 @@ import (
 // costly is an untrained network of few weights, and just enough multiply-adds for the cache.
 func costly(t *testing.T, cache *featurecache.Cache, change func(*nn.ModelConfig)) *model.Model {
 	t.Helper()
-	c := nn.ModelConfig{Config: arch.Config{Architecture: "resnet18_cifar", Width: 0.25, Outputs: 7, Size: 176, Channels: 3, Projection: 5}}
+	c := nn.ModelConfig{Architecture: "resnet18_cifar", Width: 0.25, Outputs: 7, Size: 176, Channels: 3, Projection: 5}
 	if change != nil {
 		change(&c)
 	}

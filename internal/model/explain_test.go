@@ -10,7 +10,6 @@ import (
 	"pupil/augment"
 	"pupil/internal/base/random"
 	"pupil/internal/model"
-	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
 )
@@ -76,7 +75,7 @@ func heatByDifferences(m *model.Model, h *model.Head, pooled, cells []float32) (
 // lively is an untrained network whose features depend on the image, and whose hidden layer is far from linear.
 func lively(t *testing.T, architecture string, width float64) *model.Model {
 	t.Helper()
-	c := nn.ModelConfig{Config: arch.Config{Architecture: architecture, Width: width, Outputs: 3, Size: 96, Channels: 3}, Classes: []string{"a", "b", "c"}}
+	c := nn.ModelConfig{Architecture: architecture, Width: width, Outputs: 3, Size: 96, Channels: 3, Classes: []string{"a", "b", "c"}}
 	n, err := nn.New(c.Config)
 	if err != nil {
 		t.Fatal(err)

@@ -7,14 +7,13 @@ import (
 	"pupil/augment"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/images"
-	"pupil/internal/net/arch"
 	"pupil/internal/net/nn"
 	"pupil/internal/tools/testlimit"
 )
 
 // TestStreamRunsAhead: while one thread is busy with a new image, another gets through the known ones to the next.
 func TestStreamRunsAhead(t *testing.T) {
-	c := nn.ModelConfig{Config: arch.Config{Architecture: "resnet10_cifar", Width: 0.25, Size: 32, Channels: 1}}
+	c := nn.ModelConfig{Architecture: "resnet10_cifar", Width: 0.25, Size: 32, Channels: 1}
 	n, err := nn.New(c.Config)
 	if err != nil {
 		t.Fatal(err)

@@ -126,7 +126,7 @@ func (p parser) header() ([]entry, map[string]string, error) {
 }
 
 func (p parser) entry(name string) (entry, error) {
-	e := entry{Tensor: Tensor{Name: name}, begin: -1}
+	e := entry{Name: name, begin: -1}
 	var offsets []int
 	fields := 0
 	err := p.object(func(key string) (err error) {

@@ -91,8 +91,7 @@ func (a *agent) heartbeats(ctx context.Context, answers <-chan *nats.Msg) {
 			return
 		case msg := <-answers:
 			ack, err := wire.As[wire.Ack](msg.Data)
-			var refused *wire.Refused
-			if errors.As(err, &refused) {
+			if _, ok := errors.AsType[*wire.Refused](err); ok {
 				a.gone(fmt.Errorf("%w: %w", errForgotten, err))
 				return
 			}

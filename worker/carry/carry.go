@@ -193,7 +193,7 @@ func (t *Trainer) Prepare(m wire.Prepare, done func(error)) {
 		return // the coordinator repeats an order that still holds
 	}
 	defer release()
-	a := agent.Assignment{Plan: wire.Plan{Run: m.Run, Spec: m.Spec, Digest: m.Digest, Storage: m.Storage, Submitted: m.Submitted}}
+	a := agent.Assignment{Run: m.Run, Spec: m.Spec, Digest: m.Digest, Storage: m.Storage, Submitted: m.Submitted}
 	if t.opening != nil && (!t.opening.is(a) || t.opening.failed()) {
 		t.closeRun()
 	}

@@ -79,7 +79,7 @@ func TestKeywords(t *testing.T) {
 	text := helppage.KeywordsHeader + helppage.Keywords("Load", serve, public...) + helppage.Keywords("Export", export, "json", "out")
 	predict := &cobra.Command{Use: "predict"}
 	serve.Parent().AddCommand(predict)
-	for _, name := range strings.Fields("assume broken label-columns label-encoding labels threshold") {
+	for name := range strings.FieldsSeq("assume broken label-columns label-encoding labels threshold") {
 		predict.Flags().AddFlag(predictCommand().Flag(name))
 	}
 	text += helppage.Keywords("Scoring", predict)

@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"pupil/internal/learn/featurecache"
-	"pupil/internal/net/arch"
 	"pupil/internal/net/inspect"
 	"pupil/internal/net/nn"
 	"pupil/internal/tools/testfile"
@@ -21,7 +20,7 @@ import (
 // costlyModel is the folder of an untrained network with few weights, and just enough multiply-adds for the feature cache.
 func costlyModel(t *testing.T) string {
 	t.Helper()
-	c := nn.ModelConfig{Config: arch.Config{Architecture: "resnet18_cifar", Width: 0.25, Size: 176, Channels: 1}}
+	c := nn.ModelConfig{Architecture: "resnet18_cifar", Width: 0.25, Size: 176, Channels: 1}
 	n, err := nn.New(c.Config)
 	if err != nil {
 		t.Fatal(err)

@@ -11,7 +11,6 @@ import (
 	"pupil/internal/data/argument"
 	"pupil/internal/model"
 	"pupil/internal/model/inference"
-	"pupil/internal/net/arch"
 	"pupil/internal/net/nn"
 	"pupil/internal/net/novelty"
 	"pupil/internal/tools/testbucket"
@@ -87,7 +86,7 @@ func TestOwnDetector(t *testing.T) {
 // Each export says that a student sees the whole image, in the words of its reader.
 func TestExportSquashed(t *testing.T) {
 	model, folder := t.TempDir(), t.TempDir()
-	c := nn.ModelConfig{Config: arch.Config{Architecture: "plain8", Width: 0.25, Outputs: 2, Size: 32, Channels: 3}, Classes: []string{"a", "b"}, Resize: 32, Crop: "squash"}
+	c := nn.ModelConfig{Architecture: "plain8", Width: 0.25, Outputs: 2, Size: 32, Channels: 3, Classes: []string{"a", "b"}, Resize: 32, Crop: "squash"}
 	n, err := nn.New(c.Config)
 	if err != nil {
 		t.Fatal(err)

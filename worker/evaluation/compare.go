@@ -17,7 +17,6 @@ import (
 	"pupil/internal/data/argument"
 	"pupil/internal/data/images"
 	"pupil/internal/data/site"
-	"pupil/internal/data/source"
 	"pupil/internal/evaluate"
 	"pupil/internal/job"
 	"pupil/internal/job/learned"
@@ -179,7 +178,7 @@ func (c *Comparer) Model(ctx context.Context, m *model.Model, from string, train
 
 // openSplit finds the labelled images to fit classifiers on, or those to test them on. The set must be closed.
 func (c *Comparer) openSplit(ctx context.Context, args []string, test bool) (*images.Set, error) {
-	set, err := c.OpenImages(ctx, args, c.Labels, argument.Options{Options: source.Options{Loose: true}, GuessNames: true, Test: test})
+	set, err := c.OpenImages(ctx, args, c.Labels, argument.Options{Loose: true, GuessNames: true, Test: test})
 	if err != nil {
 		return nil, err
 	}

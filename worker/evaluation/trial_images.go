@@ -18,7 +18,6 @@ import (
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/images"
 	"pupil/internal/data/partition"
-	"pupil/internal/data/source"
 	"pupil/internal/data/target"
 	"pupil/internal/job/learned"
 	"pupil/internal/model"
@@ -78,7 +77,7 @@ func (t *Trial) openTest(ctx context.Context, args []string, entrants ...*Entran
 	if err != nil {
 		return nil, err
 	}
-	o, labels := argument.Options{Options: source.Options{Loose: true}, GuessNames: true, Test: true}, t.Labels
+	o, labels := argument.Options{Loose: true, GuessNames: true, Test: true}, t.Labels
 	for _, e := range slices.Backward(entrants) {
 		if e.predictor != nil {
 			labels.Task, o.Known = e.predictor.Task().Name(), append(o.Known, e.predictor.Classifier.Classes...)
@@ -166,7 +165,7 @@ func (t *Trial) candidates(ctx context.Context, test *testSet, memory *model.Mem
 			test.Unlabelled++
 			continue
 		}
-		c := &candidate{Item: images.Item{Name: item.Name, Label: item.Label, Target: item.Target, Group: item.Group, Predicted: item.Predicted}}
+		c := &candidate{Name: item.Name, Label: item.Label, Target: item.Target, Group: item.Group, Predicted: item.Predicted}
 		all = append(all, c)
 		reading.Go(func() error {
 			if data, err := item.Read(ctx); err == nil {

@@ -287,7 +287,7 @@ func (r *Compared) page() report.Page {
 	p.Galleries = []report.Gallery{{Title: "Worse than before"}, {Title: "Wrong in another way"}, {Title: "Better than before"}}
 	for _, c := range r.Changes {
 		g := &p.Galleries[1+cmp.Compare(c.Gain, 0)]
-		g.Images = append(g.Images, evaluate.Mistake{Name: c.Name, Grade: task.Grade{Label: c.Label, Answer: c.Old + " → " + c.New}})
+		g.Images = append(g.Images, evaluate.Mistake{Name: c.Name, Label: c.Label, Answer: c.Old + " → " + c.New})
 	}
 	for i, g := range p.Galleries {
 		if p.Galleries[i].About = plural.Count(len(g.Images), "image") + ", with the old and the new answer."; len(g.Images) > report.GallerySize {

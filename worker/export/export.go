@@ -218,7 +218,7 @@ func (c *Config) deep() bool { return c.Model.Levels != [2]float64{} }
 
 // background is the colour that the network has seen under transparent pixels.
 func (c *Config) background() ([3]uint8, error) {
-	view := augment.Config{Size: c.Model.Size, Channels: c.Model.Channels, Tones: augment.Tones{Background: c.Model.Background}}
+	view := augment.Config{Size: c.Model.Size, Channels: c.Model.Channels, Background: c.Model.Background}
 	if c.Model.Normalize != nil {
 		view.Mean, view.Std = c.normalisation()
 	}

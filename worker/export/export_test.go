@@ -12,7 +12,6 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"pupil/internal/base/random"
-	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
 	"pupil/internal/net/novelty"
@@ -24,7 +23,7 @@ import (
 func network(t testing.TB, architecture string, outputs int) (*nn.Network, *graph.State, nn.ModelConfig) {
 	t.Helper()
 	c := nn.ModelConfig{
-		Config:    arch.Config{Architecture: architecture, Width: 0.25, Outputs: outputs, Size: 32, Channels: 3},
+		Architecture: architecture, Width: 0.25, Outputs: outputs, Size: 32, Channels: 3,
 		Normalize: &nn.Normalize{Mean: []float64{0.5, 0.4, 0.3}, Std: []float64{0.1, 0.2, 0.3}},
 	}
 	n, err := nn.New(c.Config)
@@ -290,7 +289,7 @@ func TestCompute(t *testing.T) {
 }
 
 func ExampleONNX() {
-	c := nn.ModelConfig{Config: arch.Config{Architecture: "mobilenet_v2", Width: 1, Size: 224, Channels: 3}}
+	c := nn.ModelConfig{Architecture: "mobilenet_v2", Width: 1, Size: 224, Channels: 3}
 	n, err := nn.New(c.Config)
 	if err != nil {
 		fmt.Println(err)

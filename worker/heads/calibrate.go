@@ -1,8 +1,8 @@
 package heads
 
 import (
-	"errors"
 	"context"
+	"errors"
 	"strings"
 
 	"pupil/internal/base/plural"

@@ -66,7 +66,7 @@ func (m *matcher) Form() predict.Form {
 func (m *matcher) match(r model.Result) (*company, error) {
 	if m.gallery.Faces == nil {
 		a, err := m.gallery.Identify(r.Pooled, m.top)
-		return &company{FacesAnswer: gallery.FacesAnswer{Answer: a, Faces: []gallery.FaceAnswer{{Answer: a}}}, whole: true}, err
+		return &company{Answer: a, Faces: []gallery.FaceAnswer{{Answer: a}}, whole: true}, err
 	}
 	answer, err := m.gallery.IdentifyFaces(r, m.top)
 	return &company{FacesAnswer: answer, encoded: r.Encoded}, err

@@ -148,8 +148,7 @@ func (s *Server) respond(ctx context.Context, w http.ResponseWriter, q question,
 		if err == nil {
 			one, err = q.respond(ctx, images[i], a)
 		}
-		var refused *failure
-		if errors.As(err, &refused) {
+		if refused, ok := errors.AsType[*failure](err); ok {
 			one = failed{images[i].name, refused}
 			if body.Error == nil {
 				body.Error, code = refused, refused.code

@@ -109,7 +109,7 @@ func (s *Server) together(worker int, batch []*ticket) {
 	for i, t := range batch {
 		a := answer{Result: results[i], err: err}
 		if err == nil && a.Dense != nil && t.predictor != nil { // a map is too large to wait for the other images of its request
-			a = answer{Result: model.Result{Pooled: a.Pooled}, prediction: t.predictor.Predict(a.Result)}
+			a = answer{Pooled: a.Pooled, prediction: t.predictor.Predict(a.Result)}
 		}
 		t.done <- a
 	}

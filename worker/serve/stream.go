@@ -17,7 +17,7 @@ import (
 //
 // The response has a line of JSON for each image. Lines with a "note" are for the user, and one with an "error" but no "name" ends it early.
 func (s *Server) stream(ctx context.Context, w http.ResponseWriter, q question, from string) error {
-	o := argument.Options{Options: source.Options{All: true, Loose: true, Labels: "none"}, Say: func(string) {}}
+	o := argument.Options{All: true, Loose: true, Labels: "none", Say: func(string) {}}
 	set, err := argument.OpenLabelled(ctx, []string{from}, strings.NewReader(""), o)
 	if err != nil {
 		return &failure{http.StatusBadRequest, "no_images", err.Error()}

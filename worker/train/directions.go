@@ -48,7 +48,7 @@ func newDirections(c Config, s *State, l *layout) *directions {
 	}
 	length := 0
 	for _, g := range optimizer.Matrices() {
-		m := matrix{Matrix: polar.Matrix{Values: d.values[g.Offset:][:g.Len], Columns: g.Columns}, group: g}
+		m := matrix{Values: d.values[g.Offset:][:g.Len], Columns: g.Columns, group: g}
 		m.tensor = slices.IndexFunc(l.tensors[:l.params], func(t tensor) bool { return t.offset == g.Offset && t.length == g.Len })
 		if m.tensor < 0 {
 			return nil

@@ -4,8 +4,6 @@ import (
 	"slices"
 	"testing"
 	"time"
-
-	"pupil/internal/learn/polar"
 )
 
 // The matrices are those of MobileNetV3-Large's last stages.
@@ -13,7 +11,7 @@ func TestOwnersShareEvenly(t *testing.T) {
 	var d directions
 	total := 0
 	for _, m := range [][3]int{{960, 240, 4}, {672, 168, 4}, {960, 160, 5}, {672, 160, 1}, {480, 120, 2}, {672, 112, 3}, {480, 80, 2}, {200, 80, 7}} {
-		x := matrix{Matrix: polar.Matrix{Values: make([]float32, m[0]*m[1]), Columns: m[1]}}
+		x := matrix{Values: make([]float32, m[0]*m[1]), Columns: m[1]}
 		d.matrices, total = append(d.matrices, slices.Repeat([]matrix{x}, m[2])...), total+m[2]*x.Work()
 	}
 	for workers := leastOwners; workers <= 8; workers++ {

@@ -20,8 +20,8 @@ func (s *Pool) Take(n int) []byte {
 	defer s.mu.Unlock()
 	s.inUse++
 	s.most = max(s.most, s.inUse)
-	for i := len(s.free) - 1; i >= 0; i-- {
-		if m := s.free[i]; cap(m) >= n && cap(m) <= 4*n+1024 {
+	for i, m := range slices.Backward(s.free) {
+		if cap(m) >= n && cap(m) <= 4*n+1024 {
 			s.free = slices.Delete(s.free, i, i+1)
 			return m[:n]
 		}

@@ -108,7 +108,7 @@ func (o Options) requests() ([]certificate.Request, error) {
 	}
 	for _, h := range o.Hosts {
 		var hosts []string
-		for _, name := range strings.Split(h, ",") {
+		for name := range strings.SplitSeq(h, ",") {
 			hosts = append(hosts, strings.TrimSpace(name))
 		}
 		if err := add(certificate.Request{Name: hosts[0], Hosts: hosts, Life: life}); err != nil {

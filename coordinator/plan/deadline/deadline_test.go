@@ -14,7 +14,7 @@ import (
 func run(t *testing.T, most int, seconds func(minute float64) float64) (minutes float64, changes int) {
 	t.Helper()
 	began := time.Unix(0, 0)
-	w := deadline.Watch{Plan: deadline.Plan{End: began.Add(30 * time.Minute), Budget: 30 * time.Minute, Most: most, Closing: 0.1, ClosingSteps: 7}}
+	w := deadline.Watch{End: began.Add(30 * time.Minute), Budget: 30 * time.Minute, Most: most, Closing: 0.1, ClosingSteps: 7}
 	for r := (wire.Report{Step: 1, Total: 1800}); r.Step <= r.Total; r.Step++ {
 		minutes += seconds(minutes) / 60
 		if steps := w.Observe(began.Add(time.Duration(minutes*float64(time.Minute))), r); steps > 0 {
@@ -75,7 +75,7 @@ func TestAnUnsteadyMachine(t *testing.T) {
 	for period := 20.0; period <= 60; period += 5 {
 		for _, first := range []int{0, 1} {
 			began := time.Unix(0, 0)
-			w := deadline.Watch{Plan: deadline.Plan{End: began.Add(270 * time.Second), Budget: 5 * time.Minute, Most: 1000}}
+			w := deadline.Watch{End: began.Add(270 * time.Second), Budget: 5 * time.Minute, Most: 1000}
 			seconds, lengths := 0.0, []int{185}
 			for r := (wire.Report{Step: 1, Total: 185}); r.Step <= r.Total; r.Step++ {
 				seconds += []float64{0.8, 1.6}[(first+int(seconds/period))%2]
@@ -94,7 +94,7 @@ func TestAnUnsteadyMachine(t *testing.T) {
 // TestInterruptionsDoNotCount: neither a long wait nor the burst of reports after it changes the length.
 func TestInterruptionsDoNotCount(t *testing.T) {
 	now := time.Unix(0, 0)
-	w := deadline.Watch{Plan: deadline.Plan{End: now.Add(5 * time.Minute), Budget: 5 * time.Minute, Most: 1000}}
+	w := deadline.Watch{End: now.Add(5 * time.Minute), Budget: 5 * time.Minute, Most: 1000}
 	for r := (wire.Report{Step: 1, Total: 295}); r.Step <= r.Total; r.Step++ {
 		switch at := r.Step % 100; {
 		case at == 50:

@@ -51,7 +51,7 @@ func TestDenseLayerOnAFlattenedMap(t *testing.T) {
 	b := graph.NewBuilder(8, 3)
 	x := conv(b, conv(b, 0, "first", 32), "last", 32)
 	b.Outputs[graph.FeatureMap], b.Outputs[graph.Pooled] = x, b.Op(graph.Op{
-		Type: graph.Conv, Name: "dense", In: []int{x}, Window: graph.Window{Size: 8, Stride: 1},
+		Type: graph.Conv, Name: "dense", In: []int{x}, Size: 8, Stride: 1,
 		Weight: b.Param("w", graph.Weight, graph.Kaiming(2048), 40, 32, 8, 8), Bias: b.Param("b", graph.Bias, graph.Init{}, 40),
 	}, graph.Shape{H: 1, W: 1, C: 40})
 	for _, wasted := range []string{"first", "last"} {
@@ -70,7 +70,7 @@ func TestDenseLayerOnAFlattenedMap(t *testing.T) {
 func TestSeveralFlattenedMaps(t *testing.T) {
 	b := graph.NewBuilder(8, 3)
 	flat := func(x int, planar bool) int {
-		o := graph.Op{Type: graph.Rearrange, In: []int{x}, Details: graph.Details{Runs: graph.Flattening(b.Values[x], planar)}}
+		o := graph.Op{Type: graph.Rearrange, In: []int{x}, Runs: graph.Flattening(b.Values[x], planar)}
 		return b.Op(o, graph.Shape{H: 1, W: 1, C: b.Values[x].Len()})
 	}
 	x := concat(b, flat(conv(b, 0, "fine", 32), true), b.Mean(0), flat(b.MaxPool(conv(b, 0, "coarse", 32), "pool", 2, 2), false))

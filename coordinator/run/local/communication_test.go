@@ -4,7 +4,6 @@ import (
 	"math"
 	"testing"
 
-	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
 	"pupil/internal/job/wire"
 )
@@ -13,7 +12,7 @@ import (
 func TestCommunication(t *testing.T) {
 	worker := func(id string, rank, steps int, exchange, exposed float64) control.WorkerStatus {
 		return control.WorkerStatus{
-			Worker: cluster.Worker{ID: id}, Rank: rank, Timed: steps,
+			ID: id, Rank: rank, Timed: steps,
 			Total: wire.Times{Exchange: exchange, Exposed: exposed, Left: float64(steps)},
 		}
 	}

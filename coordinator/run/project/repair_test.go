@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"pupil/coordinator/plan"
-	"pupil/coordinator/plan/recipe"
 	"pupil/internal/tools/testdisk"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
@@ -49,7 +48,7 @@ func TestRepair(t *testing.T) {
 				err = checkpoint.Save(t.Context(), run, checkpoint.Manifest{Step: c.step}, map[string]*safetensors.File{"student": {}})
 			}
 			if err == nil {
-				err = p.Commit(&plan.Result{Train: 80, Missing: []string{c.missing.Name}, Summary: recipe.Summary{Batch: 8, Epochs: 10}})
+				err = p.Commit(&plan.Result{Train: 80, Missing: []string{c.missing.Name}, Batch: 8, Epochs: 10})
 			}
 			want, said := testdisk.Files("run"), ""
 			if err == nil {

@@ -23,7 +23,7 @@ type lease struct {
 
 // withLease returns a client with a new lease, which the caller must Release.
 func (c Client) withLease() Client {
-	c.lease = &lease{Lease: api.Lease{Uploads: map[string]bool{}}, name: RunName("client"), sent: map[upload.Model]string{}}
+	c.lease = &lease{Uploads: map[string]bool{}, name: RunName("client"), sent: map[upload.Model]string{}}
 	return c
 }
 

@@ -66,7 +66,7 @@ func (e *Embedded) route(c serve.Config, own string) (*control.Routes, error) {
 		r.Advertise = net.JoinHostPort(own, port)
 	}
 	if e.Peers != "" {
-		for _, a := range strings.Split(e.Peers, ",") {
+		for a := range strings.SplitSeq(e.Peers, ",") {
 			if a = strings.TrimSpace(a); a == r.Advertise || a == listen || a == "" {
 				continue
 			}

@@ -144,7 +144,7 @@ func parsePeers(ctx context.Context, text string, expect int) ([]raftlog.Peer, e
 		return raftlog.LookUpPeers(ctx, net.DefaultResolver, name, expect)
 	}
 	var peers []raftlog.Peer
-	for _, part := range strings.Split(text, ",") {
+	for part := range strings.SplitSeq(text, ",") {
 		if part = strings.TrimSpace(part); part == "" {
 			continue
 		}

@@ -92,7 +92,7 @@ func New(c Config) *Assistant {
 		wake:     make(chan struct{}, 1),
 		detector: &network{cache: c.Cache, named: c.Detector, stock: stock.OWLViT, detects: true},
 		teacher:  &network{cache: c.Cache, named: c.Teacher, stock: stock.DINOv2},
-		namer:    &namer{network: network{named: c.Namer, stock: stock.SigLIP}},
+		namer:    &namer{named: c.Namer, stock: stock.SigLIP},
 	}
 }
 

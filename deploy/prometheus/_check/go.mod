@@ -1,6 +1,6 @@
 module pupil/deploy/prometheus/check
 
-go 1.26.7
+go 1.27.0
 
 require (
 	github.com/prometheus/common v0.72.1

@@ -5,7 +5,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/cenkalti/backoff/v5"
+	"github.com/cenkalti/backoff/v7"
 )
 
 // For sleeps for d. If ctx ends first, it returns the cause.

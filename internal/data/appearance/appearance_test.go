@@ -101,7 +101,7 @@ func TestTones(t *testing.T) {
 }
 
 func TestAlike(t *testing.T) {
-	view, _ := augment.New(augment.Config{Size: 32, Channels: 1, Tones: augment.Tones{Background: augment.Black}})
+	view, _ := augment.New(augment.Config{Size: 32, Channels: 1, Background: augment.Black})
 	if alike, err := sampleOf(t, false, inks(color.Transparent, color.Black), disc, ring).Alike(t.Context(), view); !alike || err != nil {
 		t.Errorf("black on black: alike is %v, %v", alike, err)
 	}

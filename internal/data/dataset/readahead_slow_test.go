@@ -24,7 +24,7 @@ func TestNoRoomForNeighbours(t *testing.T) {
 		"small": diskcache.New(t.TempDir(), m.Bytes()/8, nil), "none": diskcache.New("/dev/null/x", 1<<30, nil),
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			l := &late{counting: counting{Bucket: inner}, wait: 10 * time.Millisecond}
+			l := &late{Bucket: inner, wait: 10 * time.Millisecond}
 			d := openDataset(t, l, dataset.Block(64), dataset.CacheBytes(1<<16), dataset.Disk(disk))
 			for epoch := range epochs {
 				for _, i := range random.New(random.PurposeTest, uint64(epoch)).Perm(count) {

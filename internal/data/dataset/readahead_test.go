@@ -92,7 +92,7 @@ func TestNeighboursComeAlong(t *testing.T) {
 	}
 	for name, most := range map[string]int{"late": count / lanes / 8, "slow": count / lanes} {
 		synctest.Test(t, func(t *testing.T) {
-			l := &late{counting: counting{Bucket: inner}, wait: 10 * time.Millisecond}
+			l := &late{Bucket: inner, wait: 10 * time.Millisecond}
 			b := storage.Bucket(l)
 			if name == "slow" {
 				l.wait = 0
@@ -147,7 +147,7 @@ func TestNothingIsFetchedTwice(t *testing.T) {
 		images += int64(len(noise(i)))
 	}
 	synctest.Test(t, func(t *testing.T) {
-		b := &late{counting: counting{Bucket: inner}, wait: time.Millisecond}
+		b := &late{Bucket: inner, wait: time.Millisecond}
 		d := openDataset(t, b, dataset.Block(32), dataset.CacheBytes(1<<18), dataset.Disk(diskcache.New(t.TempDir(), 1<<30, nil)))
 		var wg sync.WaitGroup
 		for g := range 4 {

@@ -12,7 +12,7 @@ import (
 func TestLabelsFindTheOldClasses(t *testing.T) {
 	old := []string{"cat", "sea_lion", "a", "b", "car", "truck"}
 	var aliases []classname.Alias
-	for _, pair := range strings.Fields("c1=cat B=b vehicle=car vehicle=truck car=truck f=fox") {
+	for pair := range strings.FieldsSeq("c1=cat B=b vehicle=car vehicle=truck car=truck f=fox") {
 		label, class, _ := strings.Cut(pair, "=")
 		aliases = append(aliases, classname.Alias{Label: label, Class: class})
 	}

@@ -22,7 +22,7 @@ func TestSplits(t *testing.T) {
 		{"train/1.png test/2.png 3.png", ""},
 	} {
 		root := t.TempDir()
-		for _, name := range strings.Fields(c.files) {
+		for name := range strings.FieldsSeq(c.files) {
 			testfile.Write(t, filepath.Join(root, name), nil)
 		}
 		splits, err := source.Splits(t.Context(), root)

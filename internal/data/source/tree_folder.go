@@ -72,8 +72,7 @@ func (f *folder) read(_ context.Context, name string, l bounded.Limit) ([]byte, 
 
 // bare removes the path from an error, because the caller reports it.
 func bare(err error) error {
-	var p *fs.PathError
-	if errors.As(err, &p) {
+	if p, ok := errors.AsType[*fs.PathError](err); ok {
 		return p.Err
 	}
 	return err

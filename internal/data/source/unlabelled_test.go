@@ -32,7 +32,7 @@ func TestFoldersThatAreNoClass(t *testing.T) {
 // TestOwnOutputIsNotData: what Pupil has left among the images becomes neither an image nor a label.
 func TestOwnOutputIsNotData(t *testing.T) {
 	root := t.TempDir()
-	for _, name := range strings.Fields("1.png 2.png 3.png 4.png heat/1.heat.jpg run/mistakes.png run/predicted.png job/caught.png job/labels.png") {
+	for name := range strings.FieldsSeq("1.png 2.png 3.png 4.png heat/1.heat.jpg run/mistakes.png run/predicted.png job/caught.png job/labels.png") {
 		testfile.Write(t, filepath.Join(root, name), grey(t, 2, 0))
 	}
 	for name, text := range map[string]string{

@@ -170,8 +170,7 @@ func certificatesOf(ctx context.Context, host, port string) ([]*x509.Certificate
 	}
 	conn, err := (&tls.Dialer{Config: config}).DialContext(ctx, "tcp", net.JoinHostPort(host, port))
 	if err != nil {
-		var network *net.OpError
-		if errors.As(err, &network) { // without the address, which may be part of a password with a slash
+		if network, ok := errors.AsType[*net.OpError](err); ok { // without the address, which may be part of a password with a slash
 			return nil, fmt.Errorf("%w: its server cannot be reached: %s", ErrUnreadable, lastPart(network.Err))
 		}
 		return nil, fmt.Errorf("%w: %w (%v)", ErrUnreadable, ErrUntrusted, err)

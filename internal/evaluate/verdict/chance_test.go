@@ -12,7 +12,7 @@ import (
 
 func TestLongerTrainingIsNotAdvised(t *testing.T) {
 	measured := func(accuracy, training float64, images int) wire.Classifier {
-		return wire.Classifier{Images: images, Accuracy: &accuracy, Training: &training, Guessing: share(0.5), Margin: confidence.Margin(accuracy, images)}
+		return wire.Classifier{Images: images, Accuracy: &accuracy, Training: &training, Guessing: new(0.5), Margin: confidence.Margin(accuracy, images)}
 	}
 	for name, c := range map[string]struct {
 		classifier wire.Classifier

@@ -10,7 +10,7 @@ import (
 )
 
 func TestRange(t *testing.T) {
-	measured := wire.Classifier{Images: 200, Accuracy: share(0.8), Teacher: share(0.9), Training: share(0.99)}           // Wilson's interval for 133 images is 0.724 to 0.859
+	measured := wire.Classifier{Images: 200, Accuracy: new(0.8), Teacher: new(0.9), Training: new(0.99)}                 // Wilson's interval for 133 images is 0.724 to 0.859
 	few := wire.Classifier{CrossValidated: &wire.CrossValidation{Labels: 100, Teacher: 0.9, Untrained: 0.7, Learned: 1}} // from 0.592, and up to 0.948
 	half := wire.Classifier{CrossValidated: &wire.CrossValidation{Labels: 100, Teacher: 0.9, Untrained: 0.7, Learned: 0.5}}
 	agreeing := func(share float64) wire.Classifier { // the teacher's own interval starts at 0.815

@@ -21,7 +21,7 @@ func TestRareClasses(t *testing.T) {
 		n := c.good[1] + c.defective[1]
 		recalls := []wire.Recall{{Class: "good", Right: c.good[0], Of: c.good[1]}, {Class: "defective", Right: c.defective[0], Of: c.defective[1]}}
 		v := verdict.Of(verdict.Figures{Spec: spec(t), Classifier: wire.Classifier{
-			Images: n, Accuracy: share(float64(c.good[0]+c.defective[0]) / float64(n)), Guessing: share(float64(c.good[1]) / float64(n)),
+			Images: n, Accuracy: new(float64(c.good[0]+c.defective[0]) / float64(n)), Guessing: new(float64(c.good[1]) / float64(n)),
 			ByClass: verdict.ByClass(recalls, []int{100, 5}, 1),
 		}})
 		if v.State != c.state || !strings.Contains(v.Text(), c.says) || strings.Contains(v.Text(), "16-bit") != (c.state == wire.StateFailed) {
@@ -39,7 +39,7 @@ func TestRangeOfMeanRecall(t *testing.T) {
 		b := verdict.ByClass([]wire.Recall{{Right: 190, Of: 200}, {Right: 180, Of: 200}, rare}, []int{1000, 1000, 100}, 1)
 		b.Leads = true
 		n := 400 + rare.Of
-		return verdict.Range(verdict.Figures{Spec: spec(t), Classifier: wire.Classifier{Images: n, Accuracy: share(float64(370+rare.Right) / float64(n)), ByClass: b}})
+		return verdict.Range(verdict.Figures{Spec: spec(t), Classifier: wire.Classifier{Images: n, Accuracy: new(float64(370+rare.Right) / float64(n)), ByClass: b}})
 	}
 	measured, unmeasured := rangeOf(wire.Recall{Right: 8, Of: 20}), rangeOf(wire.Recall{})
 	if mean := (0.95 + 0.9 + 0.4) / 3; measured.Low > mean-0.05 || measured.High < mean+0.05 || measured.High > 0.87 || !strings.Contains(measured.Text(), "mean recall") {

@@ -12,7 +12,8 @@ import (
 	"pupil/internal/learn/confidence"
 )
 
-func share(v float64) *float64 { return &v }
+//go:fix inline
+func share(v float64) *float64 { return new(v) }
 
 // spec is a job with defaults.
 func spec(t testing.TB, overrides ...string) *job.Spec {
@@ -45,20 +46,20 @@ func TestStates(t *testing.T) {
 		says, next                             string
 	}{
 		"no test":         {nil, nil, nil, nil, 0, wire.StateUnknown, "is unknown", "dataset.test"},
-		"as guessing":     {share(0.12), share(0.1), nil, nil, 500, wire.StateFailed, "about as good as guessing (10%)", "optimizer.learning_rate=0.0001"},
-		"better by some":  {share(0.292), share(0.35), share(0.29), nil, 120, wire.StateLearning, "better than guessing (10%)", "--set epochs=20"},
-		"worse":           {share(0.4), share(0.5), share(0.6), nil, 500, wire.StateFailed, "worse than the same network before training (60%)", "learning_rate"},
-		"memorised":       {share(0.6), share(0.99), share(0.3), nil, 500, wire.StateOverfitting, "gets 99%", "views.student.flip"},
-		"still learning":  {share(0.6), share(0.65), share(0.3), nil, 500, wire.StateLearning, "is only 65%", "--set epochs=20"},
-		"behind teacher":  {share(0.6), share(0.65), share(0.3), share(0.9), 500, wire.StateLearning, "worse than its teacher (90%)", "--set epochs=20"},
-		"like teacher":    {share(0.9), share(0.92), share(0.3), share(0.91), 500, wire.StateSettled, "about as good as its teacher (91%)", "Add images"},
-		"few test images": {share(0.9), share(0.99), share(0.8), nil, 20, wire.StateSettled, "± 14 points", "Hold out more images"},
+		"as guessing":     {new(0.12), new(0.1), nil, nil, 500, wire.StateFailed, "about as good as guessing (10%)", "optimizer.learning_rate=0.0001"},
+		"better by some":  {new(0.292), new(0.35), new(0.29), nil, 120, wire.StateLearning, "better than guessing (10%)", "--set epochs=20"},
+		"worse":           {new(0.4), new(0.5), new(0.6), nil, 500, wire.StateFailed, "worse than the same network before training (60%)", "learning_rate"},
+		"memorised":       {new(0.6), new(0.99), new(0.3), nil, 500, wire.StateOverfitting, "gets 99%", "views.student.flip"},
+		"still learning":  {new(0.6), new(0.65), new(0.3), nil, 500, wire.StateLearning, "is only 65%", "--set epochs=20"},
+		"behind teacher":  {new(0.6), new(0.65), new(0.3), new(0.9), 500, wire.StateLearning, "worse than its teacher (90%)", "--set epochs=20"},
+		"like teacher":    {new(0.9), new(0.92), new(0.3), new(0.91), 500, wire.StateSettled, "about as good as its teacher (91%)", "Add images"},
+		"few test images": {new(0.9), new(0.99), new(0.8), nil, 20, wire.StateSettled, "± 14 points", "Hold out more images"},
 	} {
 		f := verdict.Figures{Spec: spec(t), Classifier: wire.Classifier{
 			Images: c.images, Accuracy: c.accuracy, Training: c.training, Untrained: c.untrained, Teacher: c.teacher,
 		}}
 		if c.accuracy != nil {
-			f.Classifier.Guessing, f.Classifier.Margin = share(0.1), confidence.Margin(*c.accuracy, c.images)
+			f.Classifier.Guessing, f.Classifier.Margin = new(0.1), confidence.Margin(*c.accuracy, c.images)
 		}
 		v := verdict.Of(f)
 		if v.State != c.state || !strings.Contains(strings.Join(v.Findings, "\n"), c.says) || !strings.Contains(strings.Join(v.Next, "\n"), c.next) {
@@ -73,7 +74,7 @@ func TestTeacherIsUsed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := verdict.Figures{Spec: s, Taught: true, Classifier: wire.Classifier{Images: 500, Accuracy: share(0.3), Guessing: share(0.1), Teacher: share(0.9)}}
+	f := verdict.Figures{Spec: s, Taught: true, Classifier: wire.Classifier{Images: 500, Accuracy: new(0.3), Guessing: new(0.1), Teacher: new(0.9)}}
 	first := verdict.Of(f).Next[0]
 	_, override, _ := strings.Cut(first, "--set ")
 	s, err = job.Decode([]byte("name: a\ndataset: {train: a}\nepochs: 10\nteacher: {model: b}\n"), "job.yaml", []string{strings.Trim(override, "'")})
@@ -90,11 +91,11 @@ func TestTeacherIsUsed(t *testing.T) {
 func TestAdviceIsTaken(t *testing.T) {
 	s := spec(t)
 	for key, c := range map[string]wire.Classifier{
-		"optimizer.learning_rate": {Accuracy: share(0.1), Training: share(0.2)},
-		"epochs":                  {Accuracy: share(0.6), Training: share(0.65)},
-		"views.student.flip":      {Accuracy: share(0.6), Training: share(0.99)},
+		"optimizer.learning_rate": {Accuracy: new(0.1), Training: new(0.2)},
+		"epochs":                  {Accuracy: new(0.6), Training: new(0.65)},
+		"views.student.flip":      {Accuracy: new(0.6), Training: new(0.99)},
 	} {
-		c.Images, c.Guessing = 500, share(0.1)
+		c.Images, c.Guessing = 500, new(0.1)
 		next := verdict.Of(verdict.Figures{Spec: s, Classifier: c}).Next
 		if !strings.Contains(strings.Join(next, "\n"), "--set "+key+"=") {
 			t.Errorf("%s is not advised in %q", key, next)
@@ -115,7 +116,7 @@ func TestAdviceIsTaken(t *testing.T) {
 func TestNamesArePlain(t *testing.T) {
 	f := verdict.Figures{
 		Spec: spec(t), Missing: []string{"b\x1b[2Jad"}, Known: 1,
-		Classifier: wire.Classifier{Images: 10, Accuracy: share(0.5), Guessing: share(0.1)},
+		Classifier: wire.Classifier{Images: 10, Accuracy: new(0.5), Guessing: new(0.1)},
 		Confused:   []wire.Confusion{{Class: "Käse", TakenFor: "a\nb", Images: 1, Of: 2}},
 	}
 	text := verdict.Of(f).Text()
@@ -159,7 +160,7 @@ func TestAdviceOnViews(t *testing.T) {
 			t.Fatal(err)
 		}
 		next := strings.Join(verdict.Of(verdict.Figures{Spec: s, Classifier: wire.Classifier{
-			Images: 500, Accuracy: share(0.6), Training: share(0.99), Guessing: share(0.1),
+			Images: 500, Accuracy: new(0.6), Training: new(0.99), Guessing: new(0.1),
 		}}).Next, "\n")
 		if c.want == "" && strings.Contains(next, "more augmentation") || !strings.Contains(next, c.want) {
 			t.Errorf("%q: %s", c.overrides, next)
@@ -191,7 +192,7 @@ func TestAdviceOnTeacher(t *testing.T) {
 			t.Fatal(err)
 		}
 		next := strings.Join(verdict.Of(verdict.Figures{Spec: s, Taught: c.taught, Classifier: wire.Classifier{
-			Images: 2000, Accuracy: share(0.8), Guessing: share(0.1), Teacher: &c.teacher,
+			Images: 2000, Accuracy: new(0.8), Guessing: new(0.1), Teacher: &c.teacher,
 		}}).Next, "\n")
 		if c.want == "" && strings.Contains(next, "teacher") || !strings.Contains(next, c.want) {
 			t.Errorf("%+v: %s", c, next)
@@ -204,7 +205,7 @@ func TestNoAdviceOnceCaughtUp(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := wire.Classifier{Images: 1000, Accuracy: share(0.92), Guessing: share(0.1), Teacher: share(0.93)}
+	c := wire.Classifier{Images: 1000, Accuracy: new(0.92), Guessing: new(0.1), Teacher: new(0.93)}
 	for _, taught := range []bool{true, false} {
 		if next := verdict.Of(verdict.Figures{Spec: s, Taught: taught, Classifier: c}).Next; (len(next) == 0) != taught {
 			t.Errorf("the teacher knows the classes: %t; advice: %q", taught, next)
@@ -218,7 +219,7 @@ func TestAdviceOnFirstWeights(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		next := verdict.Of(verdict.Figures{Spec: s, Classifier: wire.Classifier{Images: 500, Accuracy: share(0.6), Guessing: share(0.1)}}).Next
+		next := verdict.Of(verdict.Figures{Spec: s, Classifier: wire.Classifier{Images: 500, Accuracy: new(0.6), Guessing: new(0.1)}}).Next
 		if strings.Contains(strings.Join(next, "\n"), "identity_init") != want {
 			t.Errorf("%q: %q", overrides, next)
 		}

@@ -19,7 +19,7 @@ func TestTheWorstClassLeads(t *testing.T) {
 			t.Errorf("%s: %+v", want, worst)
 		}
 		v := verdict.Of(verdict.Figures{
-			Spec: spec(t), Classifier: wire.Classifier{Images: 143, Accuracy: share(0.78), Worst: worst},
+			Spec: spec(t), Classifier: wire.Classifier{Images: 143, Accuracy: new(0.78), Worst: worst},
 			Confused: []wire.Confusion{{Class: "defective", TakenFor: "good", Images: 27, Of: 53}},
 		})
 		if worst != nil && (v.Caveats[0] != want || v.Brief[0] != want) {

@@ -47,7 +47,7 @@ func messages() []wire.Message {
 		wire.Inspect{Request: "r"},
 		wire.LookAt{Run: "faces", Spec: &job.Spec{Teacher: &job.Teacher{Only: true}}, Storage: "mem://", Shard: wire.Gather, Turn: 9},
 		wire.LookAway{},
-		wire.Looked{Worker: "w0", Session: "s", Looking: wire.Looking{Turn: 9, Images: 100, Computed: 4}, Done: true, Notes: []string{"n"}},
+		wire.Looked{Worker: "w0", Session: "s", Turn: 9, Images: 100, Computed: 4, Done: true, Notes: []string{"n"}},
 		wire.Inspected{Worker: "w0", Session: "s", Request: "r", Report: "{}"},
 		wire.Register{
 			Worker: "w0", Session: "s", Host: "h", PID: 7, Threads: 2, Build: "v1", Kernel: "avx2",

@@ -19,7 +19,7 @@ type world struct {
 
 // newWorld has 40 labelled images of each class from home.
 func newWorld() *world {
-	w := &world{Problem: Problem{Width: 48, Classes: 4, Information: 1}, noise: random.New(random.PurposeTest, 2)}
+	w := &world{Width: 48, Classes: 4, Information: 1, noise: random.New(random.PurposeTest, 2)}
 	w.add(0, 6, nil, 40, 40, 40, 40)
 	copy(w.Labels, w.truth)
 	return w

@@ -1,9 +1,9 @@
 package inference
 
 import (
-	"errors"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -38,7 +38,7 @@ func (c Console) OpenFor(ctx context.Context, t task.Task, classes, args []strin
 
 // EveryImage returns the options of commands that answer for each image, whether it has a label or not.
 func EveryImage(guessNames bool) argument.Options {
-	return argument.Options{Options: source.Options{All: true, Loose: true}, GuessNames: guessNames}
+	return argument.Options{All: true, Loose: true, GuessNames: guessNames}
 }
 
 // OpenImages finds the images that a user names, and says what it understood. The set must be closed.

@@ -183,7 +183,7 @@ func NewTextTower(t Transformer, tokens, projection int) *graph.Graph {
 // embed makes tokens of the image's patches.
 func (e encoder) embed(side, channels int) int {
 	patches := e.Op(graph.Op{
-		Type: graph.Conv, Name: "patch_embed", In: []int{0}, Window: graph.Window{Size: e.Patch, Stride: e.Patch},
+		Type: graph.Conv, Name: "patch_embed", In: []int{0}, Size: e.Patch, Stride: e.Patch,
 		Weight: e.Param("patch_embed.weight", graph.Weight, graph.Init{}, e.Width, channels, e.Patch, e.Patch),
 		Bias:   e.Param("patch_embed.bias", graph.Bias, graph.Init{}, e.Width),
 	}, graph.Shape{H: side, W: side, C: e.Width})

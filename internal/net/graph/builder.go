@@ -54,7 +54,7 @@ type Filter struct {
 // Conv adds a convolution with its batch norm and activation.
 func (b *Builder) Conv(x int, f Filter) int {
 	v := b.Values[x]
-	o := Op{Type: Conv, Name: f.Name, In: []int{x}, Window: Window{Size: f.Size, Stride: f.Stride, Pad: (f.Size - 1) / 2}, Act: f.Act, Winograd: b.Winograd}
+	o := Op{Type: Conv, Name: f.Name, In: []int{x}, Size: f.Size, Stride: f.Stride, Pad: (f.Size - 1) / 2, Act: f.Act, Winograd: b.Winograd}
 	if b.TensorFlow && f.Stride == 2 && v.H%2 == 0 {
 		o.Pad, o.PadEnd = o.Pad-1, 1
 	}
@@ -140,7 +140,7 @@ func (b *Builder) SpaceToDepth(x, side int) int {
 		return x
 	}
 	v := b.Values[x]
-	return b.Op(Op{Type: SpaceToDepth, In: []int{x}, Window: Window{Stride: side}}, Shape{v.H / side, v.W / side, v.C * side * side})
+	return b.Op(Op{Type: SpaceToDepth, In: []int{x}, Stride: side}, Shape{v.H / side, v.W / side, v.C * side * side})
 }
 
 // Concat adds a map with the channels of several.

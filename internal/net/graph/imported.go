@@ -88,7 +88,7 @@ func (b *Builder) bundles(o Op) (values []int) {
 		c, k := n*inputs, n*outputs
 		filters := make([]float32, o.Weight.Len/(inputs*out.C)*c*k)
 		o.Weight.EachBlock(groups, first, n, func(dense, own int) { copy(filters[dense:][:outputs], o.Weight.Data[own:]) })
-		part := b.Op(Op{Type: Crop, Name: o.Name, In: o.In, Details: Details{Offset: Shape{C: first * inputs}}}, Shape{in.H, in.W, c})
+		part := b.Op(Op{Type: Crop, Name: o.Name, In: o.In, Offset: Shape{C: first * inputs}}, Shape{in.H, in.W, c})
 		dense.Type, dense.In = Conv, []int{part}
 		dense.Weight = Constant(o.Weight.Name, filters, k, c, o.Weight.Shape[2], o.Weight.Shape[3])
 		dense.Bias = Constant(o.Bias.Name, o.Bias.Data[first*outputs:][:k], k)

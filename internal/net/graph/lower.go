@@ -34,7 +34,7 @@ func (g *Graph) LowerTraced(output Output) (*Graph, map[int]int) {
 		factors[i], shifts[i] = float32(1/(255*std)), float32(-g.Input.Mean[i]/std)
 	}
 	at := map[int]int{0: b.Op(Op{
-		Type: Depthwise, Name: "pixels", In: []int{0}, Window: Window{Size: 1, Stride: 1},
+		Type: Depthwise, Name: "pixels", In: []int{0}, Size: 1, Stride: 1,
 		Weight: Constant("pixels.weight", factors, image.C, 1, 1, 1), Bias: Constant("pixels.bias", shifts, image.C),
 	}, image)}
 	wanted := g.ValuesOf(output)

@@ -35,7 +35,7 @@ func WriteCascade(c Cascade, options Options) ([]byte, error) {
 	if err := checkSize("the cascade", c.Student.Net, c.Teacher.Net); err != nil {
 		return nil, err
 	}
-	w := &writer{Options: Options{Pixels: options.Pixels, Bytes: options.Bytes}}
+	w := &writer{Pixels: options.Pixels, Bytes: options.Bytes}
 	w.declare(encode.Images, c.Student.Net.Values[0])
 	w.declare(encode.TeacherImages, c.Teacher.Net.Values[0])
 	w.node("Identity", []string{encode.Images}, studentScope+encode.Images)

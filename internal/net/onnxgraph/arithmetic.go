@@ -143,7 +143,7 @@ func (n node) power() *tensor {
 		return n.product(x, x)
 	}
 	n.require(x.computed && exponent != 0, "the exponent %v is not supported here", exponent)
-	return n.unary(x, graph.Op{Type: graph.Power, Details: graph.Details{Exponent: float32(exponent)}})
+	return n.unary(x, graph.Op{Type: graph.Power, Exponent: float32(exponent)})
 }
 
 func (n node) absolute(x *tensor) *tensor {
@@ -184,7 +184,7 @@ func (n node) clipped(x *tensor, low, high float64) *tensor {
 	case low == 0 && high >= math.MaxFloat32:
 		return n.activated(x, graph.ReLU)
 	}
-	return n.unary(x, graph.Op{Type: graph.Clamp, Details: graph.Details{Bounds: [2]float32{float32(low), float32(high)}}})
+	return n.unary(x, graph.Op{Type: graph.Clamp, Bounds: [2]float32{float32(low), float32(high)}})
 }
 
 // hardSigmoid is Pupil's, ReLU6(v+3) / 6, of v = 6 (alpha x + beta) - 3.
@@ -239,7 +239,7 @@ func (n node) softmax() *tensor {
 // normalised has the mean 0 and the variance 1 over some axes.
 func (n node) normalised(x *tensor, axes []bool, epsilon float64) *tensor {
 	return n.across(x, axes, func(channels int) graph.Op {
-		return graph.Op{Type: graph.ChannelNorm, Weight: vector(1, channels), Bias: vector(0, channels), Details: graph.Details{Epsilon: float32(epsilon)}}
+		return graph.Op{Type: graph.ChannelNorm, Weight: vector(1, channels), Bias: vector(0, channels), Epsilon: float32(epsilon)}
 	})
 }
 

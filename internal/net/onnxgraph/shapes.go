@@ -189,7 +189,7 @@ func (n node) cropped(x *tensor, first, dims []int) *tensor {
 	for _, axis := range changed {
 		l := n.layoutFrom(x, axis)
 		within := l.shape.C / x.dims[axis]
-		o := graph.Op{Type: graph.Crop, In: []int{n.lay(x, l)}, Details: graph.Details{Offset: graph.Shape{C: whole(float64(first[axis]) * float64(within))}}}
+		o := graph.Op{Type: graph.Crop, In: []int{n.lay(x, l)}, Offset: graph.Shape{C: whole(float64(first[axis]) * float64(within))}}
 		l.shape.C = size(n.checkDims([]int{dims[axis], within}))
 		x = laid(n.add(o, l.shape), with(x.dims, axis, dims[axis]), l.order)
 	}

@@ -80,7 +80,7 @@ func (n node) arrange(x *tensor, order []int, s graph.Shape) int {
 	if (len(list) == 0 || len(list) == 1 && list[0].Step == 1) && n.Values[x.value] == s {
 		return x.value
 	}
-	return n.add(graph.Op{Type: graph.Rearrange, In: []int{x.value}, Details: graph.Details{Runs: list}}, s)
+	return n.add(graph.Op{Type: graph.Rearrange, In: []int{x.value}, Runs: list}, s)
 }
 
 // layout says how a tensor lies in a value whose channels are some of its axes, and whose pixels are the others.

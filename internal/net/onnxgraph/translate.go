@@ -217,7 +217,7 @@ func (n node) image(in Input, bgr bool) *tensor {
 	if bgr {
 		swap := []float32{0, 0, 1, 0, 1, 0, 1, 0, 0}
 		v = n.add(graph.Op{
-			Type: graph.Conv, Name: "bgr", In: []int{0}, Window: graph.Window{Size: 1, Stride: 1}, Weight: weight(swap, 3, 3, 1, 1), Bias: vector(0, 3),
+			Type: graph.Conv, Name: "bgr", In: []int{0}, Size: 1, Stride: 1, Weight: weight(swap, 3, 3, 1, 1), Bias: vector(0, 3),
 		}, s)
 	}
 	if in.channelsLast {

@@ -99,7 +99,7 @@ func (w window) native(in, out graph.Shape) (graph.Window, bool) {
 func (n node) padded(x int, w window) (int, window) {
 	s := n.Values[x]
 	if w.before != [2]int{} || w.after != [2]int{} {
-		o := graph.Op{Type: graph.Crop, In: []int{x}, Details: graph.Details{Offset: graph.Shape{H: -w.before[0], W: -w.before[1]}}}
+		o := graph.Op{Type: graph.Crop, In: []int{x}, Offset: graph.Shape{H: -w.before[0], W: -w.before[1]}}
 		x = n.add(o, graph.Shape{H: s.H + w.before[0] + w.after[0], W: s.W + w.before[1] + w.after[1], C: s.C})
 	}
 	w.before, w.after = [2]int{}, [2]int{}
@@ -262,7 +262,7 @@ func (n node) globalMaxPool() *tensor {
 	planes, axes := n.asPlanes(n.computed(0))
 	x := n.asMap(planes)
 	in := n.Values[x]
-	o := graph.Op{Type: graph.MaxPool, In: []int{x}, Window: graph.Window{Size: in.H, Columns: in.W, Stride: 1}}
+	o := graph.Op{Type: graph.MaxPool, In: []int{x}, Size: in.H, Columns: in.W, Stride: 1}
 	return n.spatial(n.add(o, graph.Shape{H: 1, W: 1, C: in.C}), axes)
 }
 

@@ -34,7 +34,7 @@ type trial struct {
 
 func newTrial(g *graph.Graph, weights *graph.State) trial {
 	g.Input = graph.Preparation{Mean: []float64{0.485, 0.456, 0.406}, Std: []float64{0.229, 0.224, 0.225}}
-	c, r := trial{Student: qat.Student{Graph: g, Boxes: g.Shape(graph.Logits).H > 1}, weights: weights}, random.New(random.PurposeTest, 1)
+	c, r := trial{Graph: g, Boxes: g.Shape(graph.Logits).H > 1, weights: weights}, random.New(random.PurposeTest, 1)
 	if g.Value(graph.Logits) < 0 {
 		c.output = graph.Pooled
 	}

@@ -77,7 +77,7 @@ func rescaled(o graph.Op, in, out unit) graph.Op {
 func gate(swish graph.Op, in unit) graph.Op {
 	name, n := swish.Name+".gate", len(in)
 	return graph.Op{
-		Type: graph.Depthwise, Name: name, In: []int{swish.In[0]}, Window: graph.Window{Size: 1, Stride: 1}, Act: graph.ReLU6,
+		Type: graph.Depthwise, Name: name, In: []int{swish.In[0]}, Size: 1, Stride: 1, Act: graph.ReLU6,
 		Weight: graph.Constant(name+".weight", in, n, 1, 1, 1), Bias: graph.Constant(name+".bias", slices.Repeat([]float32{3}, n), n),
 	}
 }

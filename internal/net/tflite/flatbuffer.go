@@ -2,6 +2,7 @@ package tflite
 
 import (
 	"math"
+	"slices"
 
 	flatbuffers "github.com/google/flatbuffers/go"
 )
@@ -118,8 +119,8 @@ func (f *flatFile) table(fields ...any) flatbuffers.UOffsetT {
 // integers writes a vector of int32.
 func (f *flatFile) integers(values ...int) flatbuffers.UOffsetT {
 	f.StartVector(4, len(values), 4)
-	for i := len(values) - 1; i >= 0; i-- {
-		f.PrependInt32(int32(values[i]))
+	for _, value := range slices.Backward(values) {
+		f.PrependInt32(int32(value))
 	}
 	return f.EndVector(len(values))
 }
@@ -127,8 +128,8 @@ func (f *flatFile) integers(values ...int) flatbuffers.UOffsetT {
 // reals writes a vector of float32.
 func (f *flatFile) reals(values ...float32) flatbuffers.UOffsetT {
 	f.StartVector(4, len(values), 4)
-	for i := len(values) - 1; i >= 0; i-- {
-		f.PrependFloat32(values[i])
+	for _, value := range slices.Backward(values) {
+		f.PrependFloat32(value)
 	}
 	return f.EndVector(len(values))
 }

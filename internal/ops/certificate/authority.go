@@ -143,7 +143,7 @@ func CheckHost(h string) error {
 		return nil
 	}
 	plain := strings.TrimPrefix(h, "*.")
-	for _, label := range strings.Split(plain, ".") {
+	for label := range strings.SplitSeq(plain, ".") {
 		if label == "" || len(label) > 63 {
 			return fmt.Errorf("%q is not a valid host; give a name or an IP address, without a port", h)
 		}

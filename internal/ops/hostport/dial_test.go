@@ -33,7 +33,7 @@ func names(t *testing.T, addresses ...[4]byte) *net.Resolver {
 				continue
 			}
 			q := m.Questions[0]
-			m = dnsmessage.Message{Header: dnsmessage.Header{ID: m.ID, Response: true, Authoritative: true}, Questions: m.Questions}
+			m = dnsmessage.Message{ID: m.ID, Response: true, Authoritative: true, Questions: m.Questions}
 			for _, a := range addresses {
 				if q.Type == dnsmessage.TypeA {
 					m.Answers = append(m.Answers, dnsmessage.Resource{
@@ -86,7 +86,7 @@ func TestDeadAddress(t *testing.T) {
 	port := l.Addr().(*net.TCPAddr).Port
 	dead(t, [4]byte{127, 0, 0, 2}, port)
 	_, service, _ := net.SplitHostPort(l.Addr().String())
-	d := hostport.Dialer{Dialer: net.Dialer{Timeout: time.Hour, Resolver: names(t, [4]byte{127, 0, 0, 2}, [4]byte{127, 0, 0, 1})}}
+	d := hostport.Dialer{Timeout: time.Hour, Resolver: names(t, [4]byte{127, 0, 0, 2}, [4]byte{127, 0, 0, 1})}
 	ended := make(chan error, 1)
 	go func() {
 		c, err := d.Dial("tcp", "broker.example:"+service)

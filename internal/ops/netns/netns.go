@@ -74,7 +74,7 @@ func sweep(prefix string) {
 // remove kills what is left in a namespace, and deletes it with its devices.
 func remove(name string) {
 	if pids, err := Output("ip", "netns", "pids", name); err == nil {
-		for _, word := range strings.Fields(pids) {
+		for word := range strings.FieldsSeq(pids) {
 			if pid, err := strconv.Atoi(word); err == nil {
 				_ = syscall.Kill(pid, syscall.SIGKILL)
 			}

@@ -44,7 +44,7 @@ func TestAssignmentFollowsTheBoxes(t *testing.T) {
 	copy(logits.Cell(4, 5)[1:], []float32{-0.5 / anchor.Unit, -1.5 / anchor.Unit, math.Ln2, math.Ln2})
 	objects := []object{{box: target.Rect{0, 0, 0.5, 0.5}, certainty: 1}, {box: target.Rect{0.755, 0.755, 0.765, 0.765}, certainty: 1}}
 	piece := scene.Piece{Area: scene.Whole, ToImage: scene.Transform{Scale: scene.Point{X: 1, Y: 1}}, Label: newLabel(objects, 1)}
-	c := &criterion{Settings: scene.Settings{Aligned: true}}
+	c := &criterion{Aligned: true}
 	c.Evaluate([]scene.Scene{{piece}}, []task.Map{logits}, make([]float32, len(logits.Values)), scene.Parts{Labelled: 1})
 	if right, central, outside, tiny := c.wanted[4*side+5], c.wanted[4*side+4], c.wanted[4*side+8], c.wanted[12*side+12]; right < 0.999 || central > 0.2 || outside != 0 || tiny < 0.05 {
 		t.Errorf("the targets are %v for the right box, %v at the centre, %v outside, and %v for the tiny object", right, central, outside, tiny)

@@ -17,7 +17,7 @@ import (
 // bumps, and are learned by their overlap; see assign. A student with several strides has a pyramidCriterion.
 func (Task) Criterion(s scene.Settings) scene.Criterion {
 	if s.Stride == anchor.PyramidStride {
-		return &pyramidCriterion{criterion: criterion{Settings: s}}
+		return &pyramidCriterion{Settings: s}
 	}
 	return &criterion{Settings: s}
 }

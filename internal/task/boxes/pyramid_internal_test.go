@@ -14,13 +14,13 @@ import (
 // An object teaches its classes and objectness, background only objectness, and what may be an unsought object only the sought classes.
 func TestAnchorLoss(t *testing.T) {
 	const step = 1.0 / 1024
-	criterion, logits := pyramidCriterion{criterion: criterion{classes: 2}}, []float32{3, 5, 0, 0, 0, 0, 0.5}
+	criterion, logits := pyramidCriterion{classes: 2}, []float32{3, 5, 0, 0, 0, 0, 0.5}
 	for name, c := range map[string]struct {
 		lesson   lesson
 		unsought []bool
 		taught   []int
 	}{
-		"object":     {lesson{object: object{class: 1, certainty: 1}, piece: &scene.Piece{}, iou: 0.8}, nil, []int{0, 1, 6}},
+		"object":     {lesson{class: 1, certainty: 1, piece: &scene.Piece{}, iou: 0.8}, nil, []int{0, 1, 6}},
 		"background": {lesson{}, nil, []int{6}},
 		"unsought":   {lesson{}, []bool{false, true}, []int{0}},
 	} {

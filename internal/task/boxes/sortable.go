@@ -19,7 +19,7 @@ func (p Prediction) Labels() (f task.Findings) {
 // Objects implements task.Locator.
 func (p Prediction) Objects() (objects []task.Object, width, height int) {
 	for _, f := range p.Found() {
-		objects = append(objects, task.Object{Label: task.Label{Name: p.Classes[f.Class], Confidence: f.Score}, Box: f.Box})
+		objects = append(objects, task.Object{Name: p.Classes[f.Class], Confidence: f.Score, Box: f.Box})
 	}
 	return objects, p.Width, p.Height
 }

@@ -50,7 +50,7 @@ func (Task) Fit(ctx context.Context, names, targets []string, p fewshot.Problem)
 	if err != nil {
 		return nil, err
 	}
-	l, h := s.likelihood(positions, leftOut), &task.Head{Head: fewshot.Head{Bias: make([]float32, len(s))}}
+	l, h := s.likelihood(positions, leftOut), &task.Head{Bias: make([]float32, len(s))}
 	for k, z := range l.logits(fit.Bias[0]) {
 		h.Bias[k] = float32(z)
 		for _, w := range fit.Weights {

@@ -72,7 +72,7 @@ func TestTheRowsOfTheGround(t *testing.T) {
 		{situation: cats, Way: byDefault, Score: 90, Worst: 70, Range: []float64{92, 99}, Missed: 2},
 		{situation: cats, Way: byDefault, Seed: 1, Score: 92, Worst: 80},
 		{situation: cats, Way: "no teacher", Score: 89},
-		{situation: situation{Kind: "only a way"}, Way: "no teacher", Score: 50},
+		{Kind: "only a way", Way: "no teacher", Score: 50},
 	}
 	got := all.runTable() + all.regrets()
 	for _, want := range []string{

@@ -23,7 +23,7 @@ func header(columns ...string) {
 
 // table writes Markdown, without the columns that have nothing but their heading. A note follows if any score is marked.
 func table(rows [][]string) (text string) {
-	for i := len(rows[0]) - 1; i >= 0; i-- {
+	for i := range slices.Backward(rows[0]) {
 		if !slices.ContainsFunc(rows[1:], func(row []string) bool { return row[i] != "" }) {
 			for k := range rows {
 				rows[k] = slices.Delete(rows[k], i, i+1)

@@ -28,7 +28,7 @@ type race struct {
 type fineTuning struct{ Accuracy, Epochs, Wall, CPU float64 }
 
 func raceCommand() *cobra.Command {
-	b := race{contest: contest{keepMemory: true}}
+	b := race{keepMemory: true}
 	cmd := forEach("race FOLDER...", "Compare coordinator train with a PyTorch fine-tune that has three times as long (resumable)", b.measure)
 	cmd.Long = cmd.Short + ".\nEach folder holds train and test. Both start from the image files, the same weights and empty caches."
 	f := cmd.Flags()

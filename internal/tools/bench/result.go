@@ -74,8 +74,8 @@ func (f *resultFlags) addTo(cmd *cobra.Command) {
 func (f resultFlags) describe(ctx context.Context, t training, folder string, minutes float64) (result, error) {
 	scored, err := scoreOn(ctx, filepath.Join(folder, wire.StudentFolder), f.test)
 	return result{
-		subject: subject{Task: t.task(), Dataset: f.dataset, Given: f.given, Minutes: minutes},
-		Score:   scored.Score, MS: scored.MS, Seconds: math.Round(t.Wall), GB: math.Round(float64(t.Memory)/1e8) / 10,
+		Task: t.task(), Dataset: f.dataset, Given: f.given, Minutes: minutes,
+		Score: scored.Score, MS: scored.MS, Seconds: math.Round(t.Wall), GB: math.Round(float64(t.Memory)/1e8) / 10,
 		Teacher: t.Init.Teacher, Views: t.Init.Views, Recipe: t.Recipe, Commit: t.Version, Machine: f.machine,
 	}, err
 }

@@ -60,10 +60,10 @@ func readHouse(text string) house {
 	for rule := range strings.SplitSeq(rules.String(), ";") {
 		var reach []string
 		for floor := range strings.SplitSeq(rule, "<") {
-			for _, folder := range strings.Fields(floor) {
+			for folder := range strings.FieldsSeq(floor) {
 				reach = append(append(reach, folder), h[folder]...)
 			}
-			for _, folder := range strings.Fields(floor) {
+			for folder := range strings.FieldsSeq(floor) {
 				h[folder] = slices.Clone(reach)
 			}
 		}

@@ -75,7 +75,7 @@ func TestEmptyTree(t *testing.T) {
 // treeOf loads the files of an archive, with a go.mod when it has none. A line "LINES n" stands for n empty lines.
 func treeOf(t *testing.T, archive *txtar.Archive) *lint.Tree {
 	t.Helper()
-	files := fstest.MapFS{"go.mod": {Data: []byte("module pupil\n\ngo 1.26\n")}}
+	files := fstest.MapFS{"go.mod": {Data: []byte("module pupil\n\ngo 1.27\n")}}
 	for _, f := range archive.Files {
 		text := strings.ReplaceAll(string(f.Data), "LINES 500\n", strings.Repeat("\n", 500))
 		files[f.Name] = &fstest.MapFile{Data: []byte(text)}

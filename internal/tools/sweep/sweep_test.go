@@ -95,7 +95,7 @@ func tasksOf(t *testing.T, s *sweep) []task {
 
 func TestResultsSurviveAnyEnd(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "sweep.jsonl")
-	first, second := result{Setting: "a", Seed: 1, key: key{JobDigest: "1"}}, result{Setting: "a", Seed: 2, key: key{JobDigest: "2"}}
+	first, second := result{Setting: "a", Seed: 1, JobDigest: "1"}, result{Setting: "a", Seed: 2, JobDigest: "2"}
 	if err := errors.Join(add(path, first), add(path, second)); err != nil {
 		t.Fatal(err)
 	}

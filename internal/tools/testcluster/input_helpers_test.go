@@ -20,7 +20,6 @@ import (
 	"pupil/internal/data/dataset"
 	"pupil/internal/model"
 	"pupil/internal/model/inference"
-	"pupil/internal/net/arch"
 	"pupil/internal/net/nn"
 	"pupil/internal/net/novelty"
 	"pupil/internal/tools/testbucket"
@@ -211,7 +210,7 @@ func labelClothes(t *testing.T, folder string) {
 func untrained(t *testing.T, architecture string, size int) (string, *model.Model) {
 	t.Helper()
 	c := nn.ModelConfig{
-		Config:    arch.Config{Architecture: architecture, Width: 1, Outputs: 10, Size: size, Channels: 3},
+		Architecture: architecture, Width: 1, Outputs: 10, Size: size, Channels: 3,
 		Normalize: &nn.Normalize{Mean: []float64{0.485, 0.456, 0.406}, Std: []float64{0.229, 0.224, 0.225}},
 		Classes:   strings.Split("a b c d e f g h i j", " "),
 	}

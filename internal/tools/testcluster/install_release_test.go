@@ -40,7 +40,7 @@ func shell(t *testing.T, script string, variables ...string) string {
 func TestRelease(t *testing.T) {
 	t.Parallel()
 	work, tag := t.TempDir(), "v"+version.Release
-	variables := []string{"work=" + work, "tag=" + tag, "uv=" + strings.TrimSpace(shell(t, ".ci/pinned uv 2>/dev/null")) + "/bin/uv", "UV_PYTHON=/usr/bin/python3"}
+	variables := []string{"work=" + work, "tag=" + tag, "uv=" + strings.TrimSpace(shell(t, ".ci/pinned uv 2>/dev/null")) + "/bin/uv", "UV_PYTHON=" + strings.TrimSpace(shell(t, ".ci/python"))}
 	workflow := string(testfile.Read(t, filepath.Join(testcluster.Root(), ".github/workflows/release.yml")))
 	expect(t, workflow, `(?s)run: make assets VERSION=.*run: make publish VERSION=`)
 	expect(t, shell(t, `! deploy/make-assets "$work/dist" v99.0.0`, variables...), `make release raises the number`)

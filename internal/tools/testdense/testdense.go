@@ -8,7 +8,6 @@ import (
 
 	"pupil/internal/data/target"
 	"pupil/internal/net/anchor"
-	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
 	"pupil/internal/tools/testbucket"
@@ -19,7 +18,7 @@ import (
 func Network(t testing.TB, task string) (*nn.Network, *graph.State, nn.ModelConfig) {
 	t.Helper()
 	c := nn.ModelConfig{
-		Config:    arch.Config{Architecture: "resnet18", Width: 0.125, Outputs: 2, Size: 64, Channels: 3, Decoder: 8},
+		Architecture: "resnet18", Width: 0.125, Outputs: 2, Size: 64, Channels: 3, Decoder: 8,
 		Normalize: &nn.Normalize{Mean: []float64{0.5, 0.5, 0.5}, Std: []float64{0.25, 0.25, 0.25}},
 		Task:      task, Classes: []string{"leaf", "lesion"}, Resize: 64,
 	}

@@ -12,7 +12,6 @@ import (
 
 	"pupil/internal/base/random"
 	"pupil/internal/data/target"
-	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
 	"pupil/internal/net/train"
@@ -43,7 +42,7 @@ type Student struct {
 func New(t testing.TB, name, architecture string) Student {
 	t.Helper()
 	c := nn.ModelConfig{
-		Config:    arch.Config{Architecture: architecture, Width: 0.25, Outputs: len(Classes), Size: Height, Channels: 3, Decoder: 4},
+		Architecture: architecture, Width: 0.25, Outputs: len(Classes), Size: Height, Channels: 3, Decoder: 4,
 		Normalize: &nn.Normalize{Mean: []float64{0.5, 0.5, 0.5}, Std: []float64{0.25, 0.25, 0.25}},
 		Task:      name, Classes: Classes, Resize: Height, Aspect: float64(Width) / Height,
 	}

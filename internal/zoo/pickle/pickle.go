@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 )
 
 // maxSteps bounds the values that a pickle can make. The largest checkpoints have some 100,000.
@@ -41,8 +42,8 @@ func (g Global) String() string { return g.Module + "." + g.Name }
 
 // Get returns the value of a key that is text, the last one given, or nil.
 func (d *Dict) Get(key string) any {
-	for i := len(d.Keys) - 1; i >= 0; i-- {
-		if d.Keys[i] == any(key) {
+	for i, v := range slices.Backward(d.Keys) {
+		if v == any(key) {
 			return d.Values[i]
 		}
 	}
@@ -138,8 +139,8 @@ func (m *Machine) pop() (any, error) {
 
 // popMark takes the values after the newest mark, and the mark.
 func (m *Machine) popMark() ([]any, error) {
-	for i := len(m.stack) - 1; i >= 0; i-- {
-		if _, ok := m.stack[i].(mark); ok {
+	for i, v := range slices.Backward(m.stack) {
+		if _, ok := v.(mark); ok {
 			values := append([]any(nil), m.stack[i+1:]...)
 			m.stack = m.stack[:i]
 			return values, nil

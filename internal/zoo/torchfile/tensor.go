@@ -191,11 +191,11 @@ func (a *array) tensor(name string, budget *int) (safetensors.Tensor, error) {
 // ordered reports whether the elements follow each other row by row.
 func (a *array) ordered() bool {
 	want := 1
-	for i := len(a.shape) - 1; i >= 0; i-- {
-		if a.shape[i] != 1 && a.stride[i] != want {
+	for i, v := range slices.Backward(a.shape) {
+		if v != 1 && a.stride[i] != want {
 			return false
 		}
-		want *= a.shape[i]
+		want *= v
 	}
 	return true
 }

@@ -75,9 +75,9 @@ func (k *keras) weights(t *testing.T, f *safetensors.File, name, theirs string, 
 	k.manifest = append(k.manifest, entry)
 	for i := range v {
 		at, rest := 0, i
-		for d := len(shape) - 1; d >= 0; d-- {
-			at += rest % shape[d] * steps[d]
-			rest /= shape[d]
+		for d, s := range slices.Backward(shape) {
+			at += rest % s * steps[d]
+			rest /= s
 		}
 		if k.quantized {
 			k.bin = binary.LittleEndian.AppendUint16(k.bin, uint16(math.Round(float64(v[at]-low)/scale)))

@@ -51,10 +51,8 @@ func (m *Model) modelConfig() (nn.ModelConfig, error) {
 	}
 	c := m.Config
 	out := nn.ModelConfig{
-		Config: arch.Config{
-			Architecture: c.Architecture, Width: c.Width, Outputs: c.Outputs, Size: c.Size, Channels: c.Channels, Projection: c.Projection,
-			Embedding: c.Embedding, Hidden: c.Hidden, Decoder: c.Decoder, Pyramid: c.Pyramid, Transformer: c.Transformer,
-		},
+		Architecture: c.Architecture, Width: c.Width, Outputs: c.Outputs, Size: c.Size, Channels: c.Channels, Projection: c.Projection,
+		Embedding: c.Embedding, Hidden: c.Hidden, Decoder: c.Decoder, Pyramid: c.Pyramid, Transformer: c.Transformer,
 		Resize: c.Resize, Rounded: c.Rounded, Interpolation: c.Interpolation, Crop: c.Crop, Classes: c.Classes,
 	}
 	out.Background, out.Levels, out.Task, out.Aspect = c.Background, c.Levels, c.Task, c.Aspect

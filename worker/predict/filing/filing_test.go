@@ -130,7 +130,7 @@ func TestLivePhotoStaysWhole(t *testing.T) {
 }
 
 func TestNameInAnOldEncoding(t *testing.T) {
-	d := desk{T: t, root: t.TempDir(), Options: filing.Options{Link: true, Resort: true}}
+	d := desk{T: t, root: t.TempDir(), Link: true, Resort: true}
 	d.write("card", "a.jpg=a \xe9.jpg=a")
 	d.must(errors.Join(d.sort("a.jpg=cat \xe9.jpg=cat"), d.sort("a.jpg=fox \xe9.jpg=fox")))
 	d.has("sorted", "fox/a.jpg=a fox/\xe9.jpg=a")
@@ -150,7 +150,7 @@ func TestWithoutHardLinks(t *testing.T) {
 
 func TestInterruptedAnywhere(t *testing.T) {
 	testdisk.Each(t, func(t *testing.T, x *testdisk.Trial) {
-		d := desk{T: t, root: x.Folder, Options: filing.Options{Resort: true}}
+		d := desk{T: t, root: x.Folder, Resort: true}
 		d.write("card", "1/x.jpg=aa 1/x.xmp=ss 2/x.jpg=bb 2/x.nef=rr 2/x.nef.xmp=tt")
 		d.must(d.sort("1/x.jpg=owl"))
 		d.move = true
