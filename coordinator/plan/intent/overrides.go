@@ -89,6 +89,14 @@ func (o Overrides) Sizes() (size, trainSize int) {
 	return o.spec.Student.Size, o.spec.Student.TrainSize
 }
 
+// StoredViews returns how many views of each image the overrides have the teacher store, which may be 0. set is false if they leave that open.
+func (o Overrides) StoredViews() (views int, set bool) {
+	if v := o.spec.Views; v.Stored {
+		return v.Repeat, v.Repeat > 1
+	}
+	return 0, slices.ContainsFunc(o.set, func(text string) bool { return under(text, "views.stored") })
+}
+
 // SetBatch reports whether they set the batch or the lanes.
 func (o Overrides) SetBatch() bool { return o.spec.Batch > 0 || o.spec.Lanes > 0 }
 

@@ -80,12 +80,20 @@ func (w brief) withoutCrops(ladder []rung) []rung {
 	return ladder
 }
 
-// pinned returns a ladder whose students have the sizes that the overrides set.
+// pinned returns a ladder whose students have the sizes that the overrides set, and their stored views if it has rungs of that kind.
 func (w brief) pinned(ladder []rung) []rung {
 	size, trainSize := w.Overrides.Sizes()
+	views, set := w.Overrides.StoredViews()
+	alike := slices.DeleteFunc(slices.Clone(ladder), func(n rung) bool { return (n.views > 0) != (views > 0) })
+	if set = set && len(alike) > 0; set {
+		ladder = alike
+	}
 	ladder = slices.Clone(ladder)
 	for i := range ladder {
 		n := &ladder[i]
+		if set {
+			n.views = views
+		}
 		if size > 0 {
 			n.size, n.trainSize = size, 0
 		}

@@ -3,6 +3,7 @@ package recipe_test
 import (
 	"testing"
 
+	"pupil/coordinator/plan/intent"
 	"pupil/coordinator/plan/recipe"
 	"pupil/internal/job"
 )
@@ -38,6 +39,21 @@ func TestMoreMinutesClimbTheLadder(t *testing.T) {
 		s, summary := climbed(t, minutes, func(*recipe.Requirements) {})
 		if s.Views.Repeat != want.views || s.Student.Size != want.size || summary.Minutes > minutes || summary.Minutes < 0.75*minutes {
 			t.Errorf("%g minutes: %+v", minutes, summary)
+		}
+	}
+}
+
+func TestOverridesPinTheStoredViews(t *testing.T) {
+	for want, set := range map[int][]string{0: {"views.stored=false"}, 3: {"views.stored=true", "views.repeat=3"}} {
+		overrides, err := intent.Read(set)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, minutes := range []float64{10, 200} {
+			s, summary := climbed(t, minutes, func(w *recipe.Requirements) { w.Overrides = overrides })
+			if s.Views.Repeat != want || s.Views.Stored != (want > 0) || summary.Views != want || summary.Minutes > minutes {
+				t.Errorf("%g minutes with %q: %+v", minutes, set, summary)
+			}
 		}
 	}
 }

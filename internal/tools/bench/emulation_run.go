@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"pupil/coordinator/cluster"
@@ -21,12 +22,12 @@ func (e *emulation) serve(c *ownCluster, listen string, workers int) []string {
 	return e.coordinator.Command(append(c.serve(listen, e.slowed(workers, workerTimeout)), "--worker-backoff", backoff.String()))
 }
 
-// pupilRun is a job on a cluster of its own.
+// pupilRun is a job on a cluster of its own, as one run or as several.
 type pupilRun struct {
 	*ownCluster
 	workers []*os.Process
 	poll    time.Duration
-	step    int
+	steps   []int // of each run, in the order of their submission
 }
 
 // start starts a cluster on the first machines, in a new folder below another. The result may need closing even after an error.
@@ -52,36 +53,51 @@ func (e *emulation) start(ctx context.Context, below, program string, workers in
 	return r, nil
 }
 
-// submit starts a job on all workers, with some overrides.
-func (r *pupilRun) submit(file string, sets []string) error {
-	argv := []string{"bin/coordinator", "submit", file, "--upload=false", "--evaluate=false", "--patience=1m", fmt.Sprint("--min-workers=", len(r.workers))}
+// submit starts a job with some overrides, so many times. The runs get equal shares of the workers.
+func (r *pupilRun) submit(file string, sets []string, runs int) error {
+	each := len(r.workers) / runs
+	argv := []string{"bin/coordinator", "submit", file, "--upload=false", "--evaluate=false", "--patience=1m", fmt.Sprint("--min-workers=", each), fmt.Sprint("--max-workers=", each)}
 	for _, set := range sets {
 		argv = append(argv, "--set", set)
 	}
-	_, err := r.launch(argv)
-	return err
+	r.steps = make([]int, runs)
+	for range runs {
+		if _, err := r.launch(argv); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
-func (r *pupilRun) advance(ctx context.Context) (int, error) {
-	for {
-		runs, err := r.client.Runs(ctx)
-		if len(r.failures) > 0 {
-			err = <-r.failures
-		}
-		if err != nil {
+// pass waits until each run has made some more steps. It returns how many they have made on average, which may be more.
+func (r *pupilRun) pass(ctx context.Context, steps int) (passed float64, err error) {
+	for from := slices.Clone(r.steps); ; {
+		if err := r.readSteps(ctx); err != nil {
 			return 0, err
 		}
-		for _, run := range runs { // none until it is submitted
-			if run.Phase != cluster.Waiting && run.Phase != cluster.Running {
-				return 0, fmt.Errorf("the run is %s: %s", run.Phase, run.Reason)
-			}
-			if n := run.Step - r.step; n > 0 {
-				r.step = run.Step
-				return n, nil
-			}
+		least, sum := steps, 0
+		for i, step := range r.steps {
+			least, sum = min(least, step-from[i]), sum+step-from[i]
+		}
+		if least == steps {
+			return float64(sum) / float64(len(from)), nil
 		}
 		if err := sleep.For(ctx, r.poll); err != nil {
 			return 0, err
 		}
 	}
+}
+
+func (r *pupilRun) readSteps(ctx context.Context) error {
+	runs, err := r.client.Runs(ctx)
+	if len(r.failures) > 0 {
+		return <-r.failures
+	}
+	for i, run := range runs { // none until they are submitted
+		if run.Phase != cluster.Waiting && run.Phase != cluster.Running {
+			return fmt.Errorf("the run is %s: %s", run.Phase, run.Reason)
+		}
+		r.steps[i] = run.Step
+	}
+	return err
 }

@@ -227,13 +227,17 @@ func (all results) headlines(t *testing.T) string {
 }
 
 func (all results) clusters() string {
-	rows := [][]string{{"job", "like the", "machines", "minutes", "forecast", "times as soon", "epochs", "score", "peak GB on a machine"}}
+	rows := [][]string{{"job", "like the", "machines", "work", "minutes", "forecast", "times as soon", "epochs", "views", "score", "peak GB on a machine"}}
 	for _, r := range all.where(func(r result) bool { return r.Forecast > 0 }) {
-		alone := r.subject
-		alone.Machines = 0
+		alone, work := r.subject, ""
+		if alone.Machines, alone.SameWork = 0, false; r.SameWork {
+			work = "the same"
+		} else if r.Machines > 0 {
+			work = "its own plan"
+		}
 		rows = append(rows, []string{
-			r.Dataset + ", from " + r.Given, r.Machine, fmt.Sprint(max(1, r.Machines)), tenths(r.Seconds / 60), tenths(r.Forecast / 60),
-			tenths(all.on(r.Machine).of(alone).Seconds / r.Seconds), figure("%.0f", r.Epochs), r.Score, tenths(r.GB),
+			r.Dataset + ", from " + r.Given, r.Machine, fmt.Sprint(max(1, r.Machines)), work, tenths(r.Seconds / 60), tenths(r.Forecast / 60),
+			tenths(all.on(r.Machine).of(alone).Seconds / r.Seconds), figure("%.0f", r.Epochs), fmt.Sprint(max(1, r.Views)), r.Score, tenths(r.GB),
 		})
 	}
 	return table(rows)

@@ -24,12 +24,13 @@ type subject struct {
 	Task     string  `json:"task"`
 	Dataset  string  `json:"dataset"`
 	Given    string  `json:"given"`
-	Minutes  float64 `json:"minutes"`            // that one machine was allowed
-	Untaught bool    `json:"untaught,omitempty"` // by --teacher none
-	Machines int     `json:"machines,omitempty"` // of an emulated cluster
-	Peer     string  `json:"peer,omitempty"`     // the other program that has the score, in Markdown
-	Model    string  `json:"model,omitempty"`    // of a run with --best: student, cascade or teacher
-	Limited  bool    `json:"limited,omitempty"`  // that run also had a --max-ms
+	Minutes  float64 `json:"minutes"`             // that one machine was allowed
+	Untaught bool    `json:"untaught,omitempty"`  // by --teacher none
+	Machines int     `json:"machines,omitempty"`  // of an emulated cluster
+	SameWork bool    `json:"same_work,omitempty"` // which was given the single machine's teacher, pixels, views and epochs
+	Peer     string  `json:"peer,omitempty"`      // the other program that has the score, in Markdown
+	Model    string  `json:"model,omitempty"`     // of a run with --best: student, cascade or teacher
+	Limited  bool    `json:"limited,omitempty"`   // that run also had a --max-ms
 }
 
 // result is one run.

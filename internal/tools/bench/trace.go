@@ -30,8 +30,8 @@ type stepTrace struct {
 const traceHelp = `.
 
 JOB.yaml has the batch and the lanes of one machine. A cluster gives each of its machines as many, and is emulated as in
-whole-job. So every column has the same work for a machine, and what the student costs more in a cluster's column is the
-emulation's own cost: its workers share this machine's cores and caches.
+whole-job. It is measured twice: its workers share one run, or each has a run of its own and exchanges nothing. Real machines
+that are apart would be as fast as one, so what these lose is the emulation's own cost: they share this machine's cores and caches.
 
 The rows come from the workers' CPU profiles, divided by a machine's cores, so they add up to the step. It needs root,
 iproute2, the cpu controller of cgroups, and the worker that make bench-trace builds.`
@@ -68,6 +68,9 @@ var stepParts = []stepPart{
 
 // traced is a column of a trace. Its times are the seconds of one step on one machine.
 type traced struct {
+	machines int
+	apart    bool // each has a run of its own
+
 	parts []float64 // by stepParts, and then all else
 	step  float64
 	bytes float64
@@ -83,16 +86,38 @@ func (b *stepTrace) compare(ctx context.Context, file string) error {
 	}
 	columns, all := []string{"ms per step"}, []traced(nil)
 	for _, n := range b.machines {
-		sets := append([]string{"epochs=0", "steps=1000", "checkpoint.every=1000"}, b.sets...)
-		t, err := b.measure(ctx, file, n, append(sets, fmt.Sprint("batch=", n*spec.Batch), fmt.Sprint("lanes=", n*spec.Lanes)))
-		if err != nil {
-			return fmt.Errorf("%d machines: %w", n, cmp.Or(ctx.Err(), err))
+		for _, runs := range slices.Compact([]int{n, 1}) {
+			sets := append([]string{"epochs=0", "steps=1000", "checkpoint.every=1000"}, b.sets...)
+			t, err := b.measure(ctx, file, n, runs, append(sets, fmt.Sprint("batch=", n/runs*spec.Batch), fmt.Sprint("lanes=", n/runs*spec.Lanes)))
+			if t.machines, t.apart = n, runs > 1; err != nil {
+				return fmt.Errorf("%s: %w", t.name(), cmp.Or(ctx.Err(), err))
+			}
+			columns, all = append(columns, t.name()), append(all, t)
 		}
-		columns, all = append(columns, fmt.Sprint("on ", n)), append(all, t)
 	}
 	header(columns...)
 	printTraces(all)
+	printSpeedups(all)
 	return nil
+}
+
+func (t traced) name() string {
+	if t.apart {
+		return fmt.Sprintf("on %d, apart", t.machines)
+	}
+	return fmt.Sprint("on ", t.machines)
+}
+
+// printSpeedups compares each cluster with the first column, if that is one machine. The cluster's workers that are apart come just before it.
+func printSpeedups(all []traced) {
+	for i, apart := range all {
+		if !apart.apart || all[0].machines > 1 {
+			continue
+		}
+		one, shared, n := all[0].step, all[i+1].step, float64(apart.machines)
+		fmt.Printf("\n%g machines take %.2f times as many images a second as one, and %.2f times if they exchange nothing.\n", n, n*one/shared, n*one/apart.step)
+		fmt.Printf("computed: without the emulation's own cost, they would take %.2f times as many\n", n*apart.step/shared)
+	}
 }
 
 func printTraces(all []traced) {
@@ -114,15 +139,13 @@ func printTraces(all []traced) {
 		return 1e3 * max(0, idle)
 	})
 	row("**the step**", func(t traced) float64 { return 1e3 * t.step })
-	student := len(stepParts) - 1
-	row("the student's excess over the first column, which the emulation causes", func(t traced) float64 { return 1e3 * (t.parts[student] - all[0].parts[student]) })
 	row("MB that a machine sends", func(t traced) float64 { return t.bytes / 1e6 })
 }
 
-// measure starts a job at full speed, slows it, and profiles some steps.
-func (b *stepTrace) measure(ctx context.Context, file string, workers int, sets []string) (t traced, err error) {
+// measure starts some runs of a job at full speed, slows them, and profiles some steps.
+func (b *stepTrace) measure(ctx context.Context, file string, workers, runs int, sets []string) (t traced, err error) {
 	const warmUp = 8 // steps at full speed, in which the teacher gets its lead with the later views
-	folder, err := filepath.Abs(filepath.Join(b.work, fmt.Sprint(workers)))
+	folder, err := filepath.Abs(filepath.Join(b.work, fmt.Sprintf("%dx%d", runs, workers/runs)))
 	if err := errors.Join(err, os.RemoveAll(folder), os.MkdirAll(folder, 0o755)); err != nil {
 		return t, err
 	}
@@ -141,7 +164,7 @@ func (b *stepTrace) measure(ctx context.Context, file string, workers int, sets 
 	}
 	if err == nil {
 		r.poll *= 25 // asking takes the workers' cores
-		err = r.submit(file, sets)
+		err = r.submit(file, sets, runs)
 	}
 	if err != nil {
 		return t, err
@@ -156,7 +179,8 @@ func (b *stepTrace) measure(ctx context.Context, file string, workers int, sets 
 	if err != nil {
 		return t, err
 	}
-	if t, steps, err = r.profile(ctx, e, steps); err != nil {
+	t, passed, err := r.profile(ctx, e, steps)
+	if err != nil {
 		return t, err
 	}
 	if _, err := r.printSetAside(); err != nil {
@@ -169,21 +193,13 @@ func (b *stepTrace) measure(ctx context.Context, file string, workers int, sets 
 	}
 	t.step, t.parts = t.step/slowdown, secondsBy(stacks, lists)
 	for i := range t.parts {
-		t.parts[i] /= float64(steps * workers * e.cores)
+		t.parts[i] /= passed * float64(workers*e.cores)
 	}
 	return t, err
 }
 
-// pass waits for some steps to end, and returns how many have, which may be more.
-func (r *pupilRun) pass(ctx context.Context, steps int) (passed int, err error) {
-	for n := 0; passed < steps && err == nil; passed += n {
-		n, err = r.advance(ctx)
-	}
-	return passed, err
-}
-
 // profile has the workers profile some steps, from the end of the present one. It returns a step's real time and its traffic.
-func (r *pupilRun) profile(ctx context.Context, e *emulation, steps int) (t traced, passed int, err error) {
+func (r *pupilRun) profile(ctx context.Context, e *emulation, steps int) (t traced, passed float64, err error) {
 	toggle := func() (sent int64, err error) {
 		sent, err = e.sent(len(r.workers))
 		for _, p := range r.workers {
@@ -202,8 +218,8 @@ func (r *pupilRun) profile(ctx context.Context, e *emulation, steps int) (t trac
 	if err != nil {
 		return t, 0, err
 	}
-	t.step = time.Since(began).Seconds() / float64(passed)
+	t.step = time.Since(began).Seconds() / passed
 	after, err := toggle()
-	t.bytes = float64(after-before) / float64(passed*len(r.workers))
+	t.bytes = float64(after-before) / passed / float64(len(r.workers))
 	return t, passed, err
 }

@@ -31,12 +31,14 @@ import (
 type wholeJob struct {
 	resultFlags
 	minutes  float64
+	same     bool
 	sets     []string
 	machines []int
 	link     int
 	work     string
 
 	args   []string // of coordinator train, without its folder
+	shared []string // the clusters' further flags
 	images int      // for training
 }
 
@@ -54,7 +56,8 @@ const wholeJobHelp = `.
 
 The arguments are those of coordinator train, without its folder. This machine first trains alone for --minutes. Each
 cluster then gets the same command with --for-cluster, and the minutes that the first plan has forecast for it. It chooses
-everything else itself, so the table says how much it has learned: its teacher, pixels, views and epochs.
+everything else itself, so the table says how much it has learned: its teacher, pixels, views and epochs. With --same-work
+it is given those of the single machine instead, and chooses only its batch and how to exchange gradients.
 
 The workers and the client stand for machines like this one: their CPU and all links are slowed by the same
 factor, and times are divided by it. No features are cached, but the workers have the models. They read everything else over the
@@ -75,6 +78,7 @@ func wholeJobCommand() *cobra.Command {
 	f := cmd.Flags()
 	f.Float64Var(&b.minutes, "minutes", 45, "time for one machine")
 	f.IntSliceVar(&b.machines, "machines", []int{2, 8}, "sizes of the clusters, from 2, 4 and 8")
+	f.BoolVar(&b.same, "same-work", false, "give the clusters the single machine's teacher, pixels, views and epochs")
 	f.StringArrayVar(&b.sets, "set", nil, "KEY=VALUE for the clusters' jobs alone (repeatable)")
 	b.addTo(cmd)
 	f.IntVar(&b.link, "link", 1000, "rate of each machine's link, in Mbit/s in each direction")
@@ -94,7 +98,16 @@ func (b *wholeJob) run(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	b.images = alone.Init.Train
+	if b.images = alone.Init.Train; b.same {
+		work, err := workloadIn(filepath.Join(b.work, "alone"))
+		if err != nil {
+			return err
+		}
+		b.shared = work.flags(alone.epochs())
+	}
+	for _, set := range b.sets {
+		b.shared = append(b.shared, "--set="+set)
+	}
 	return b.compare(ctx, alone)
 }
 
@@ -108,7 +121,7 @@ func (b *wholeJob) compare(ctx context.Context, alone training) error {
 			return err
 		}
 		if r.Forecast, r.Epochs = math.Round(60*f.Minutes), math.Round(10*t.epochs())/10; f.Machines > 1 {
-			r.Machines = f.Machines
+			r.Machines, r.SameWork = f.Machines, b.same
 		}
 		fmt.Printf("| %d | %.0f | %.0f | %.2f | %s | %s | %d | %d | %g | %d | %.1f | %s |\n",
 			f.Machines, t.Wall, r.Forecast, alone.Wall/t.Wall, r.Score, r.Teacher, t.Init.Size, r.Views, r.Epochs, t.Init.Batch, r.GB, more)
@@ -124,8 +137,11 @@ func (b *wholeJob) compare(ctx context.Context, alone training) error {
 		if !slices.Contains(b.machines, workers) {
 			continue
 		}
-		folder := filepath.Join(b.work, fmt.Sprintf("%d-workers-%08x", workers, crc32.ChecksumIEEE(fmt.Append(nil, b.sets))))
+		folder := filepath.Join(b.work, fmt.Sprintf("%d-workers-%08x", workers, crc32.ChecksumIEEE(fmt.Append(nil, b.shared))))
 		t, err := remember(folder+".json", func() (clusterTraining, error) { return b.train(ctx, folder, f) })
+		if err == nil && b.same {
+			err = checkSameWork(alone, filepath.Join(b.work, "alone"), t.training, filepath.Join(folder, "student"))
+		}
 		if err != nil {
 			return fmt.Errorf("%d workers: %w", workers, cmp.Or(ctx.Err(), err))
 		}
@@ -170,10 +186,7 @@ func (b *wholeJob) train(ctx context.Context, folder string, f recipe.Forecast) 
 		return t, err
 	}
 	var out bytes.Buffer
-	argv := slices.Concat([]string{"bin/coordinator", "train"}, b.args, []string{filepath.Join(folder, "student"), "--json", "--for-cluster", fmt.Sprint("--minutes=", f.Minutes*slowdown)})
-	for _, set := range b.sets {
-		argv = append(argv, "--set="+set)
-	}
+	argv := slices.Concat([]string{"bin/coordinator", "train"}, b.args, b.shared, []string{filepath.Join(folder, "student"), "--json", "--for-cluster", fmt.Sprint("--minutes=", f.Minutes*slowdown)})
 	cmd := c.command(client.cpu.command(client.Command(argv)), caches(filepath.Join(folder, "cluster", "client"))...)
 	cmd.Stdout, cmd.Stderr = &out, os.Stderr
 	before := processorSeconds(processes)
@@ -245,7 +258,7 @@ func (b *wholeJob) fetchModels(c *ownCluster, e *emulation) ([]string, error) {
 func (b *wholeJob) rehearse(c *ownCluster, e *emulation, folder string) error {
 	const name = "rehearsal"
 	var messages bytes.Buffer
-	argv := slices.Concat([]string{"bin/coordinator", "train"}, b.args, []string{folder, "--for-cluster", "--run", name, fmt.Sprint("--minutes=", b.minutes)})
+	argv := slices.Concat([]string{"bin/coordinator", "train"}, b.args, b.shared, []string{folder, "--for-cluster", "--run", name, fmt.Sprint("--minutes=", b.minutes)})
 	cmd := c.command(e.coordinator.Command(argv), caches(folder+"-cache")...)
 	cmd.Stderr = &messages
 	if err := cmd.Start(); err != nil {
