@@ -36,7 +36,7 @@ func (k integerBlock) eights() func(row int) group {
 		even, odd := k.line(step), k.line(step+1)
 		for pair, sum := range sums {
 			w := vector()
-			VBROADCASTI128(Mem{Base: k.a, Disp: 4 * integerRows * (step + pair)}, w)
+			VBROADCASTI128(Mem{Base: k.a[0], Disp: 4 * integerRows * (step + pair)}, w)
 			sum[0].update(smmla, even, group{w})
 			sum[1].update(smmla, odd, group{w})
 		}

@@ -140,48 +140,46 @@ func roundBlock(name, bound string, limit float32, measure func(a, b Op) (norm, 
 
 // multiplyIntegers emits the products of quantized weights and strips, without VNNI and with it.
 func multiplyIntegers() {
-	most := 1
+	most, tall := 1, []int{6, 6}
 	if set == avx512 {
 		most = 3
 	}
+	if set == avx512 || arm() {
+		tall = nil
+	}
 	for strips := 1; strips <= most; strips++ {
-		integerProduct(fmt.Sprint("multiplyInt8x", strips), strips, integerBlock.pairs)
+		integerProduct(fmt.Sprint("multiplyInt8x", strips), strips, integerBlock.pairs, tall...)
 		integerProduct(fmt.Sprint("multiplyInt8x", strips, "VNNI"), strips, integerBlock.fours)
 	}
 }
 
-// integerBlock is a block of four rows of weights, and of some strips.
+// integerBlock is a block of some rows of weights, and of some strips.
 type integerBlock struct {
-	a      Register
-	b      matrixRows
-	strips int
-	bias   group // floatBias, on ARM
+	a           []Register // one for each four rows
+	first, rows int        // of those
+	b           matrixRows
+	strips      int
+	bias        group // floatBias, on ARM
 }
 
 func (k integerBlock) line(i int) group { return compute(VMOVUPS, across(k.b, k.strips, i)) }
 
 func (k integerBlock) word(row, i int) group {
-	return group{broadcast(Mem{Base: k.a, Disp: 4 * (i*integerRows + row)})}
+	row += k.first
+	return group{broadcast(Mem{Base: k.a[row/integerRows], Disp: 4 * (i*integerRows + row%integerRows)})}
 }
 
 // pairs adds up in 16 bits. The sums wrap around on the way, but end within range.
 func (k integerBlock) pairs() func(row int) group {
-	sums := make([]group, integerRows)
+	sums := make([]group, k.rows)
 	for step := range blockSteps {
 		x := k.line(step)
-		var start group
-		if step == 0 {
-			start = k.line(start16Line)
-		}
 		for row := range sums {
-			w := k.word(row, step)
+			products := compute(VPMADDUBSW, x, k.word(row, step))
 			if step == 0 {
-				sums[row] = compute(VPMADDUBSW, x, w)
-				sums[row].update(VPADDW, start, sums[row])
-				continue
-			}
-			for i, sum := range sums[row] {
-				VPADDW(result(VPMADDUBSW, x[i], w[0]), sum, sum)
+				sums[row] = products.update(VPADDW, across(k.b, k.strips, start16Line), products)
+			} else {
+				sums[row].update(VPADDW, products, sums[row])
 			}
 		}
 	}
@@ -192,7 +190,7 @@ func (k integerBlock) pairs() func(row int) group {
 
 // fours gives the same with VNNI. Both round the exact product of a sum and its factor once.
 func (k integerBlock) fours() func(row int) group {
-	sums := make([]group, integerRows)
+	sums := make([]group, k.rows)
 	for row := range sums {
 		sums[row] = k.line(start32Line)
 	}
@@ -213,60 +211,114 @@ func (k integerBlock) scale(row int, sums group) group {
 	return sums.update(VCVTDQ2PS, sums).update(VMULPS, k.word(row, factorWord), sums)
 }
 
-func integerProduct(name string, strips int, multiply func(integerBlock) func(row int) group) {
+// integerProduct emits a product in tiles of four rows. As far as there are enough rows, it first takes tiles of the given heights, which load less.
+func integerProduct(name string, strips int, multiply func(integerBlock) func(row int) group, heights ...int) {
 	begin(name, "(rows, blocks int, a *uint32, scales, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)",
-		fmt.Sprintf("%s%s is multiply1%s for quantized blocks of %d tokens; rows is a multiple of 4. It fetches a line from ahead on for each block.", name, set, set, 16*strips))
-	a, ahead, scales, bias := integer("a"), integer("ahead"), integer("scales"), integer("bias")
-	c := rowsFrom(integer("c"), bytes("cStride"), strips)
-	totals := make([]group, integerRows)
+		fmt.Sprintf("%s%s is multiply1%s for quantized blocks of %d tokens; rows is a multiple of 4. It fetches a line from ahead on for each block of four rows.", name, set, set, 16*strips))
+	p := integerTiles{multiply: multiply, strips: strips, a: integer("a"), ahead: integer("ahead"), scales: integer("scales"), bias: integer("bias")}
+	p.c = rowsFrom(integer("c"), bytes("cStride"), strips)
 	if set == simd { // it has too few registers
-		totals = slices.Collect(slices.Chunk(linesOnStack(integerRows), perLine()))
-	} else {
-		for row := range totals {
-			totals[row] = across(c, strips, row).fresh()
+		p.totals = slices.Collect(slices.Chunk(linesOnStack(slices.Max(append(heights, integerRows))), perLine()))
+	}
+	if heights != nil {
+		p.loop("tall", heights...)
+	}
+	p.loop("rows", integerRows)
+	end()
+}
+
+// integerTiles is the registers that last from one tile of a quantized product to the next.
+type integerTiles struct {
+	multiply               func(integerBlock) func(row int) group
+	strips                 int
+	a, ahead, scales, bias Register
+	c                      matrixRows
+	totals                 []group // of each row, if they are in memory
+}
+
+// loop repeats a series of tiles, whose heights add up to a multiple of four.
+func (p integerTiles) loop(name labels, heights ...int) {
+	rows := 0
+	for _, height := range heights {
+		rows += height
+	}
+	counted(string(name), address("rows"), rows, func() {
+		first := 0
+		for i, height := range heights {
+			p.tile(labels(name.name(fmt.Sprint(i))), first, height)
+			first = (first + height) % integerRows
+		}
+	})
+}
+
+// tile computes some rows, which start at the first of the four at p.a. It leaves p.a at the four with the next row.
+func (p integerTiles) tile(name labels, first, rows int) {
+	totals := make([]group, rows)
+	copy(totals, p.totals)
+	for row := range totals {
+		if totals[row] == nil {
+			totals[row] = across(p.c, p.strips, row).fresh()
+		}
+		totals[row].update(VMOVUPS, group{zero()})
+	}
+	block := integerBlock{a: []Register{p.a}, first: first, rows: rows, b: rowsFrom(integer("b"), bytes("bStride"), p.strips), strips: p.strips}
+	if first+rows > integerRows {
+		next := integer("blocks")
+		IMUL3Q(U32(4*blockWords*integerRows), next, next)
+		ADDQ(p.a, next)
+		block.a = append(block.a, next)
+	}
+	if arm() {
+		block.bias = group{constant(floatBias)}
+	}
+	p.sum(name, block, totals)
+	if first+rows == 2*integerRows {
+		MOVQ(block.a[1], p.a)
+	}
+	p.finish(name, totals)
+}
+
+// sum adds all blocks to the totals.
+func (p integerTiles) sum(name labels, block integerBlock, totals []group) {
+	counted(name.name("blocks"), integer("blocks"), 1, func() {
+		for range (block.first + block.rows) / integerRows {
+			PREFETCHT1(Mem{Base: p.ahead})
+			ADDQ(U32(lineBytes), p.ahead)
+		}
+		products, steps := p.multiply(block), block.line(stepLine)
+		for row, total := range totals {
+			if sum := products(row); set == simd {
+				total.update(VMOVUPS, sum.update(VFMADD213PS, total, steps))
+			} else {
+				total.update(VFMADD231PS, sum, steps)
+			}
+		}
+		for _, a := range block.a {
+			ADDQ(U32(4*blockWords*integerRows), a)
+		}
+		block.b.advance(blockLines * lineBytes)
+	})
+}
+
+// finish scales the totals, and writes them with the bias, or adds them.
+func (p integerTiles) finish(name labels, totals []group) {
+	write := func(start func(row int) group) {
+		for row, total := range totals {
+			across(p.c, p.strips, row).update(VMOVUPS, start(row).update(VFMADD231PS, total, group{broadcast(Mem{Base: p.scales, Disp: 4 * row})}))
 		}
 	}
-	counted("rows", address("rows"), integerRows, func() {
-		for _, total := range totals {
-			total.update(VMOVUPS, group{zero()})
-		}
-		block, left := integerBlock{a: a, b: rowsFrom(integer("b"), bytes("bStride"), strips), strips: strips}, integer("blocks")
-		if arm() {
-			block.bias = group{constant(floatBias)}
-		}
-		counted("blocks", left, 1, func() {
-			PREFETCHT1(Mem{Base: ahead})
-			products, steps := multiply(block), block.line(stepLine)
-			for row, total := range totals {
-				if p := products(row); set == simd {
-					total.update(VMOVUPS, p.update(VFMADD213PS, total, steps))
-				} else {
-					total.update(VFMADD231PS, p, steps)
-				}
-			}
-			ADDQ(U32(lineBytes), ahead)
-			ADDQ(U32(4*blockWords*integerRows), a)
-			block.b.advance(blockLines * lineBytes)
-		})
-		finish := func(start func(row int) group) {
-			for row, total := range totals {
-				across(c, strips, row).update(VMOVUPS, start(row).update(VFMADD231PS, total, group{broadcast(Mem{Base: scales, Disp: 4 * row})}))
-			}
-		}
-		CMPB(address("add"), U8(0))
-		JEQ(LabelRef("bias"))
-		finish(func(row int) group { return compute(VMOVUPS, across(c, strips, row)) })
-		JMP(LabelRef("finished"))
-		Label("bias")
-		finish(func(row int) group {
-			return totals[row].fresh().update(VBROADCASTSS, group{Mem{Base: bias, Disp: 4 * row}})
-		})
-		Label("finished")
-		c.advance(integerRows * lineBytes)
-		ADDQ(U32(4*integerRows), scales)
-		ADDQ(U32(4*integerRows), bias)
+	CMPB(address("add"), U8(0))
+	JEQ(LabelRef(name.name("bias")))
+	write(func(row int) group { return compute(VMOVUPS, across(p.c, p.strips, row)) })
+	JMP(LabelRef(name.name("finished")))
+	Label(name.name("bias"))
+	write(func(row int) group {
+		return totals[row].fresh().update(VBROADCASTSS, group{Mem{Base: p.bias, Disp: 4 * row}})
 	})
-	end()
+	Label(name.name("finished"))
+	p.c.advance(len(totals) * lineBytes)
+	ADDQ(U32(4*len(totals)), p.scales)
+	ADDQ(U32(4*len(totals)), p.bias)
 }
 
 // linesOnStack is room for n lines, aligned.

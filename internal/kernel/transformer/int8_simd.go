@@ -16,8 +16,8 @@ func roundWeights(block, x []float32) { pick(nil, roundWeightsSIMD, roundWeights
 // integerTiles are the functions for one strip or more.
 type integerTiles []func(rows, blocks int, a *uint32, scales, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
 
-// integerBlock is floatBlock for quantized weights.
-const integerBlock = 128
+// integerBlock is floatBlock for quantized weights. AVX2 is fastest with a multiple of 12 rows.
+const integerBlock = 132
 
 // multiplyIntegers is multiply for the rows of a quantized matrix from first on, and blocks b. It may write the padding of c. The passes over a block
 // of rows fetch the next block between them.

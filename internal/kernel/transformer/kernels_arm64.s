@@ -5810,18 +5810,61 @@ rows:
 	MOVD bStride+40(FP), R9
 	LSL $2, R9
 	MOVD R8, R8
-	MOVD blocks+8(FP), R9
 	MOVD $constant4<>(SB), R19
+	MOVD blocks+8(FP), R9
 	CMP $1, R9
-	BLT blocks_done
-blocks:
+	BLT rows_0_blocks_done
+rows_0_blocks:
 	MOVD $0(R1), R16
 	PRFM (R16), PLDL2KEEP
+	ADD $64, R1
 	FLDPQ 0(R8), (F0, F1)
 	FLDPQ 32(R8), (F2, F3)
-	FLDPQ 512(R8), (F4, F5)
-	FLDPQ 544(R8), (F6, F7)
-	FMOVS 0(R0), F8
+	FMOVS 0(R0), F4
+	WORD $0x4e040484 // dup v4.4s, v4.s[0]
+	WORD $0x4f0787e5 // movi v5.8h, #0xff
+	WORD $0x4e251c85 // and v5.16b, v4.16b, v5.16b
+	WORD $0x4f185406 // shl v6.8h, v0.8h, #8
+	WORD $0x4f1804c6 // sshr v6.8h, v6.8h, #8
+	WORD $0x4e669ca5 // mul v5.8h, v5.8h, v6.8h
+	WORD $0x6f180486 // ushr v6.8h, v4.8h, #8
+	WORD $0x4f180407 // sshr v7.8h, v0.8h, #8
+	WORD $0x4e679cc6 // mul v6.8h, v6.8h, v7.8h
+	WORD $0x4e660ca5 // sqadd v5.8h, v5.8h, v6.8h
+	WORD $0x4f0787e6 // movi v6.8h, #0xff
+	WORD $0x4e261c86 // and v6.16b, v4.16b, v6.16b
+	WORD $0x4f185427 // shl v7.8h, v1.8h, #8
+	WORD $0x4f1804e7 // sshr v7.8h, v7.8h, #8
+	WORD $0x4e679cc6 // mul v6.8h, v6.8h, v7.8h
+	WORD $0x6f180487 // ushr v7.8h, v4.8h, #8
+	WORD $0x4f180428 // sshr v8.8h, v1.8h, #8
+	WORD $0x4e689ce7 // mul v7.8h, v7.8h, v8.8h
+	WORD $0x4e670cc6 // sqadd v6.8h, v6.8h, v7.8h
+	WORD $0x4f0787e7 // movi v7.8h, #0xff
+	WORD $0x4e271c87 // and v7.16b, v4.16b, v7.16b
+	WORD $0x4f185448 // shl v8.8h, v2.8h, #8
+	WORD $0x4f180508 // sshr v8.8h, v8.8h, #8
+	WORD $0x4e689ce7 // mul v7.8h, v7.8h, v8.8h
+	WORD $0x6f180488 // ushr v8.8h, v4.8h, #8
+	WORD $0x4f180449 // sshr v9.8h, v2.8h, #8
+	WORD $0x4e699d08 // mul v8.8h, v8.8h, v9.8h
+	WORD $0x4e680ce7 // sqadd v7.8h, v7.8h, v8.8h
+	WORD $0x4f0787e8 // movi v8.8h, #0xff
+	WORD $0x4e281c88 // and v8.16b, v4.16b, v8.16b
+	WORD $0x4f185469 // shl v9.8h, v3.8h, #8
+	WORD $0x4f180529 // sshr v9.8h, v9.8h, #8
+	WORD $0x4e699d08 // mul v8.8h, v8.8h, v9.8h
+	WORD $0x6f180484 // ushr v4.8h, v4.8h, #8
+	WORD $0x4f180469 // sshr v9.8h, v3.8h, #8
+	WORD $0x4e699c84 // mul v4.8h, v4.8h, v9.8h
+	WORD $0x4e640d04 // sqadd v4.8h, v8.8h, v4.8h
+	FLDPQ 512(R8), (F8, F9)
+	WORD $0x4e6884a5 // add v5.8h, v5.8h, v8.8h
+	WORD $0x4e6984c6 // add v6.8h, v6.8h, v9.8h
+	FLDPQ 544(R8), (F8, F9)
+	WORD $0x4e6884e7 // add v7.8h, v7.8h, v8.8h
+	WORD $0x4e698484 // add v4.8h, v4.8h, v9.8h
+	FMOVS 4(R0), F8
 	WORD $0x4e040508 // dup v8.4s, v8.s[0]
 	WORD $0x4f0787e9 // movi v9.8h, #0xff
 	WORD $0x4e291d09 // and v9.16b, v8.16b, v9.16b
@@ -5859,11 +5902,13 @@ blocks:
 	WORD $0x4f18046d // sshr v13.8h, v3.8h, #8
 	WORD $0x4e6d9d08 // mul v8.8h, v8.8h, v13.8h
 	WORD $0x4e680d88 // sqadd v8.8h, v12.8h, v8.8h
-	WORD $0x4e648529 // add v9.8h, v9.8h, v4.8h
-	WORD $0x4e65854a // add v10.8h, v10.8h, v5.8h
-	WORD $0x4e66856b // add v11.8h, v11.8h, v6.8h
-	WORD $0x4e678508 // add v8.8h, v8.8h, v7.8h
-	FMOVS 4(R0), F12
+	FLDPQ 512(R8), (F12, F13)
+	WORD $0x4e6c8529 // add v9.8h, v9.8h, v12.8h
+	WORD $0x4e6d854a // add v10.8h, v10.8h, v13.8h
+	FLDPQ 544(R8), (F12, F13)
+	WORD $0x4e6c856b // add v11.8h, v11.8h, v12.8h
+	WORD $0x4e6d8508 // add v8.8h, v8.8h, v13.8h
+	FMOVS 8(R0), F12
 	WORD $0x4e04058c // dup v12.4s, v12.s[0]
 	WORD $0x4f0787ed // movi v13.8h, #0xff
 	WORD $0x4e2d1d8d // and v13.16b, v12.16b, v13.16b
@@ -5901,11 +5946,13 @@ blocks:
 	WORD $0x4f180471 // sshr v17.8h, v3.8h, #8
 	WORD $0x4e719d8c // mul v12.8h, v12.8h, v17.8h
 	WORD $0x4e6c0e0c // sqadd v12.8h, v16.8h, v12.8h
-	WORD $0x4e6485ad // add v13.8h, v13.8h, v4.8h
-	WORD $0x4e6585ce // add v14.8h, v14.8h, v5.8h
-	WORD $0x4e6685ef // add v15.8h, v15.8h, v6.8h
-	WORD $0x4e67858c // add v12.8h, v12.8h, v7.8h
-	FMOVS 8(R0), F16
+	FLDPQ 512(R8), (F16, F17)
+	WORD $0x4e7085ad // add v13.8h, v13.8h, v16.8h
+	WORD $0x4e7185ce // add v14.8h, v14.8h, v17.8h
+	FLDPQ 544(R8), (F16, F17)
+	WORD $0x4e7085ef // add v15.8h, v15.8h, v16.8h
+	WORD $0x4e71858c // add v12.8h, v12.8h, v17.8h
+	FMOVS 12(R0), F16
 	WORD $0x4e040610 // dup v16.4s, v16.s[0]
 	WORD $0x4f0787f1 // movi v17.8h, #0xff
 	WORD $0x4e311e11 // and v17.16b, v16.16b, v17.16b
@@ -5913,1388 +5960,1347 @@ blocks:
 	WORD $0x4f180652 // sshr v18.8h, v18.8h, #8
 	WORD $0x4e729e31 // mul v17.8h, v17.8h, v18.8h
 	WORD $0x6f180612 // ushr v18.8h, v16.8h, #8
-	WORD $0x4f180413 // sshr v19.8h, v0.8h, #8
-	WORD $0x4e739e52 // mul v18.8h, v18.8h, v19.8h
-	WORD $0x4e720e31 // sqadd v17.8h, v17.8h, v18.8h
-	WORD $0x4f0787f2 // movi v18.8h, #0xff
-	WORD $0x4e321e12 // and v18.16b, v16.16b, v18.16b
-	WORD $0x4f185433 // shl v19.8h, v1.8h, #8
-	WORD $0x4f180673 // sshr v19.8h, v19.8h, #8
-	WORD $0x4e739e52 // mul v18.8h, v18.8h, v19.8h
-	WORD $0x6f180613 // ushr v19.8h, v16.8h, #8
-	WORD $0x4f180434 // sshr v20.8h, v1.8h, #8
-	WORD $0x4e749e73 // mul v19.8h, v19.8h, v20.8h
-	WORD $0x4e730e52 // sqadd v18.8h, v18.8h, v19.8h
-	WORD $0x4f0787f3 // movi v19.8h, #0xff
-	WORD $0x4e331e13 // and v19.16b, v16.16b, v19.16b
-	WORD $0x4f185454 // shl v20.8h, v2.8h, #8
-	WORD $0x4f180694 // sshr v20.8h, v20.8h, #8
-	WORD $0x4e749e73 // mul v19.8h, v19.8h, v20.8h
-	WORD $0x6f180614 // ushr v20.8h, v16.8h, #8
-	WORD $0x4f180455 // sshr v21.8h, v2.8h, #8
-	WORD $0x4e759e94 // mul v20.8h, v20.8h, v21.8h
-	WORD $0x4e740e73 // sqadd v19.8h, v19.8h, v20.8h
-	WORD $0x4f0787f4 // movi v20.8h, #0xff
-	WORD $0x4e341e14 // and v20.16b, v16.16b, v20.16b
-	WORD $0x4f185475 // shl v21.8h, v3.8h, #8
-	WORD $0x4f1806b5 // sshr v21.8h, v21.8h, #8
-	WORD $0x4e759e94 // mul v20.8h, v20.8h, v21.8h
-	WORD $0x6f180610 // ushr v16.8h, v16.8h, #8
-	WORD $0x4f180475 // sshr v21.8h, v3.8h, #8
-	WORD $0x4e759e10 // mul v16.8h, v16.8h, v21.8h
-	WORD $0x4e700e90 // sqadd v16.8h, v20.8h, v16.8h
-	WORD $0x4e648631 // add v17.8h, v17.8h, v4.8h
-	WORD $0x4e658652 // add v18.8h, v18.8h, v5.8h
-	WORD $0x4e668673 // add v19.8h, v19.8h, v6.8h
-	WORD $0x4e678610 // add v16.8h, v16.8h, v7.8h
-	FMOVS 12(R0), F20
-	WORD $0x4e040694 // dup v20.4s, v20.s[0]
-	WORD $0x4f0787f5 // movi v21.8h, #0xff
-	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185416 // shl v22.8h, v0.8h, #8
-	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
-	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
-	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
 	WORD $0x4f180400 // sshr v0.8h, v0.8h, #8
-	WORD $0x4e609ec0 // mul v0.8h, v22.8h, v0.8h
-	WORD $0x4e600ea0 // sqadd v0.8h, v21.8h, v0.8h
-	WORD $0x4f0787f5 // movi v21.8h, #0xff
-	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185436 // shl v22.8h, v1.8h, #8
-	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
-	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
-	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
+	WORD $0x4e609e40 // mul v0.8h, v18.8h, v0.8h
+	WORD $0x4e600e20 // sqadd v0.8h, v17.8h, v0.8h
+	WORD $0x4f0787f1 // movi v17.8h, #0xff
+	WORD $0x4e311e11 // and v17.16b, v16.16b, v17.16b
+	WORD $0x4f185432 // shl v18.8h, v1.8h, #8
+	WORD $0x4f180652 // sshr v18.8h, v18.8h, #8
+	WORD $0x4e729e31 // mul v17.8h, v17.8h, v18.8h
+	WORD $0x6f180612 // ushr v18.8h, v16.8h, #8
 	WORD $0x4f180421 // sshr v1.8h, v1.8h, #8
-	WORD $0x4e619ec1 // mul v1.8h, v22.8h, v1.8h
-	WORD $0x4e610ea1 // sqadd v1.8h, v21.8h, v1.8h
-	WORD $0x4f0787f5 // movi v21.8h, #0xff
-	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185456 // shl v22.8h, v2.8h, #8
-	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
-	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
-	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
+	WORD $0x4e619e41 // mul v1.8h, v18.8h, v1.8h
+	WORD $0x4e610e21 // sqadd v1.8h, v17.8h, v1.8h
+	WORD $0x4f0787f1 // movi v17.8h, #0xff
+	WORD $0x4e311e11 // and v17.16b, v16.16b, v17.16b
+	WORD $0x4f185452 // shl v18.8h, v2.8h, #8
+	WORD $0x4f180652 // sshr v18.8h, v18.8h, #8
+	WORD $0x4e729e31 // mul v17.8h, v17.8h, v18.8h
+	WORD $0x6f180612 // ushr v18.8h, v16.8h, #8
 	WORD $0x4f180442 // sshr v2.8h, v2.8h, #8
-	WORD $0x4e629ec2 // mul v2.8h, v22.8h, v2.8h
-	WORD $0x4e620ea2 // sqadd v2.8h, v21.8h, v2.8h
-	WORD $0x4f0787f5 // movi v21.8h, #0xff
-	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185476 // shl v22.8h, v3.8h, #8
-	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
-	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
-	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
+	WORD $0x4e629e42 // mul v2.8h, v18.8h, v2.8h
+	WORD $0x4e620e22 // sqadd v2.8h, v17.8h, v2.8h
+	WORD $0x4f0787f1 // movi v17.8h, #0xff
+	WORD $0x4e311e11 // and v17.16b, v16.16b, v17.16b
+	WORD $0x4f185472 // shl v18.8h, v3.8h, #8
+	WORD $0x4f180652 // sshr v18.8h, v18.8h, #8
+	WORD $0x4e729e31 // mul v17.8h, v17.8h, v18.8h
+	WORD $0x6f180610 // ushr v16.8h, v16.8h, #8
 	WORD $0x4f180463 // sshr v3.8h, v3.8h, #8
-	WORD $0x4e639e83 // mul v3.8h, v20.8h, v3.8h
-	WORD $0x4e630ea3 // sqadd v3.8h, v21.8h, v3.8h
-	WORD $0x4e648400 // add v0.8h, v0.8h, v4.8h
-	WORD $0x4e658421 // add v1.8h, v1.8h, v5.8h
-	WORD $0x4e668442 // add v2.8h, v2.8h, v6.8h
-	WORD $0x4e678463 // add v3.8h, v3.8h, v7.8h
-	FLDPQ 64(R8), (F4, F5)
-	FLDPQ 96(R8), (F6, F7)
+	WORD $0x4e639e03 // mul v3.8h, v16.8h, v3.8h
+	WORD $0x4e630e23 // sqadd v3.8h, v17.8h, v3.8h
+	FLDPQ 512(R8), (F16, F17)
+	WORD $0x4e708400 // add v0.8h, v0.8h, v16.8h
+	WORD $0x4e718421 // add v1.8h, v1.8h, v17.8h
+	FLDPQ 544(R8), (F16, F17)
+	WORD $0x4e708442 // add v2.8h, v2.8h, v16.8h
+	WORD $0x4e718463 // add v3.8h, v3.8h, v17.8h
+	FLDPQ 64(R8), (F16, F17)
+	FLDPQ 96(R8), (F18, F19)
 	FMOVS 16(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180497 // sshr v23.8h, v4.8h, #8
+	WORD $0x4f180617 // sshr v23.8h, v16.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
 	WORD $0x4f0787f6 // movi v22.8h, #0xff
 	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854b7 // shl v23.8h, v5.8h, #8
+	WORD $0x4f185637 // shl v23.8h, v17.8h, #8
 	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x6f180697 // ushr v23.8h, v20.8h, #8
-	WORD $0x4f1804b8 // sshr v24.8h, v5.8h, #8
+	WORD $0x4f180638 // sshr v24.8h, v17.8h, #8
 	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
 	WORD $0x4e770ed6 // sqadd v22.8h, v22.8h, v23.8h
-	WORD $0x4e758529 // add v9.8h, v9.8h, v21.8h
-	WORD $0x4e76854a // add v10.8h, v10.8h, v22.8h
-	WORD $0x4f0787f5 // movi v21.8h, #0xff
-	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854d6 // shl v22.8h, v6.8h, #8
-	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
-	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
-	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804d7 // sshr v23.8h, v6.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
-	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
-	WORD $0x4f0787f6 // movi v22.8h, #0xff
-	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854f7 // shl v23.8h, v7.8h, #8
-	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
+	WORD $0x4f0787f7 // movi v23.8h, #0xff
+	WORD $0x4e371e97 // and v23.16b, v20.16b, v23.16b
+	WORD $0x4f185658 // shl v24.8h, v18.8h, #8
+	WORD $0x4f180718 // sshr v24.8h, v24.8h, #8
+	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
+	WORD $0x6f180698 // ushr v24.8h, v20.8h, #8
+	WORD $0x4f180659 // sshr v25.8h, v18.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
+	WORD $0x4e780ef7 // sqadd v23.8h, v23.8h, v24.8h
+	WORD $0x4f0787f8 // movi v24.8h, #0xff
+	WORD $0x4e381e98 // and v24.16b, v20.16b, v24.16b
+	WORD $0x4f185679 // shl v25.8h, v19.8h, #8
+	WORD $0x4f180739 // sshr v25.8h, v25.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
 	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
-	WORD $0x4f1804f7 // sshr v23.8h, v7.8h, #8
-	WORD $0x4e779e94 // mul v20.8h, v20.8h, v23.8h
-	WORD $0x4e740ed4 // sqadd v20.8h, v22.8h, v20.8h
-	WORD $0x4e75856b // add v11.8h, v11.8h, v21.8h
-	WORD $0x4e748508 // add v8.8h, v8.8h, v20.8h
+	WORD $0x4f180679 // sshr v25.8h, v19.8h, #8
+	WORD $0x4e799e94 // mul v20.8h, v20.8h, v25.8h
+	WORD $0x4e740f14 // sqadd v20.8h, v24.8h, v20.8h
+	WORD $0x4e7584a5 // add v5.8h, v5.8h, v21.8h
+	WORD $0x4e7684c6 // add v6.8h, v6.8h, v22.8h
+	WORD $0x4e7784e7 // add v7.8h, v7.8h, v23.8h
+	WORD $0x4e748484 // add v4.8h, v4.8h, v20.8h
 	FMOVS 20(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180497 // sshr v23.8h, v4.8h, #8
+	WORD $0x4f180617 // sshr v23.8h, v16.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
 	WORD $0x4f0787f6 // movi v22.8h, #0xff
 	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854b7 // shl v23.8h, v5.8h, #8
+	WORD $0x4f185637 // shl v23.8h, v17.8h, #8
 	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x6f180697 // ushr v23.8h, v20.8h, #8
-	WORD $0x4f1804b8 // sshr v24.8h, v5.8h, #8
+	WORD $0x4f180638 // sshr v24.8h, v17.8h, #8
 	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
 	WORD $0x4e770ed6 // sqadd v22.8h, v22.8h, v23.8h
-	WORD $0x4e7585ad // add v13.8h, v13.8h, v21.8h
-	WORD $0x4e7685ce // add v14.8h, v14.8h, v22.8h
-	WORD $0x4f0787f5 // movi v21.8h, #0xff
-	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854d6 // shl v22.8h, v6.8h, #8
-	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
-	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
-	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804d7 // sshr v23.8h, v6.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
-	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
-	WORD $0x4f0787f6 // movi v22.8h, #0xff
-	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854f7 // shl v23.8h, v7.8h, #8
-	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
+	WORD $0x4f0787f7 // movi v23.8h, #0xff
+	WORD $0x4e371e97 // and v23.16b, v20.16b, v23.16b
+	WORD $0x4f185658 // shl v24.8h, v18.8h, #8
+	WORD $0x4f180718 // sshr v24.8h, v24.8h, #8
+	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
+	WORD $0x6f180698 // ushr v24.8h, v20.8h, #8
+	WORD $0x4f180659 // sshr v25.8h, v18.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
+	WORD $0x4e780ef7 // sqadd v23.8h, v23.8h, v24.8h
+	WORD $0x4f0787f8 // movi v24.8h, #0xff
+	WORD $0x4e381e98 // and v24.16b, v20.16b, v24.16b
+	WORD $0x4f185679 // shl v25.8h, v19.8h, #8
+	WORD $0x4f180739 // sshr v25.8h, v25.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
 	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
-	WORD $0x4f1804f7 // sshr v23.8h, v7.8h, #8
-	WORD $0x4e779e94 // mul v20.8h, v20.8h, v23.8h
-	WORD $0x4e740ed4 // sqadd v20.8h, v22.8h, v20.8h
-	WORD $0x4e7585ef // add v15.8h, v15.8h, v21.8h
-	WORD $0x4e74858c // add v12.8h, v12.8h, v20.8h
+	WORD $0x4f180679 // sshr v25.8h, v19.8h, #8
+	WORD $0x4e799e94 // mul v20.8h, v20.8h, v25.8h
+	WORD $0x4e740f14 // sqadd v20.8h, v24.8h, v20.8h
+	WORD $0x4e758529 // add v9.8h, v9.8h, v21.8h
+	WORD $0x4e76854a // add v10.8h, v10.8h, v22.8h
+	WORD $0x4e77856b // add v11.8h, v11.8h, v23.8h
+	WORD $0x4e748508 // add v8.8h, v8.8h, v20.8h
 	FMOVS 24(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180497 // sshr v23.8h, v4.8h, #8
+	WORD $0x4f180617 // sshr v23.8h, v16.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
 	WORD $0x4f0787f6 // movi v22.8h, #0xff
 	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854b7 // shl v23.8h, v5.8h, #8
+	WORD $0x4f185637 // shl v23.8h, v17.8h, #8
 	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x6f180697 // ushr v23.8h, v20.8h, #8
-	WORD $0x4f1804b8 // sshr v24.8h, v5.8h, #8
+	WORD $0x4f180638 // sshr v24.8h, v17.8h, #8
 	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
 	WORD $0x4e770ed6 // sqadd v22.8h, v22.8h, v23.8h
-	WORD $0x4e758631 // add v17.8h, v17.8h, v21.8h
-	WORD $0x4e768652 // add v18.8h, v18.8h, v22.8h
-	WORD $0x4f0787f5 // movi v21.8h, #0xff
-	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854d6 // shl v22.8h, v6.8h, #8
-	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
-	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
-	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804d7 // sshr v23.8h, v6.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
-	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
-	WORD $0x4f0787f6 // movi v22.8h, #0xff
-	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854f7 // shl v23.8h, v7.8h, #8
-	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
+	WORD $0x4f0787f7 // movi v23.8h, #0xff
+	WORD $0x4e371e97 // and v23.16b, v20.16b, v23.16b
+	WORD $0x4f185658 // shl v24.8h, v18.8h, #8
+	WORD $0x4f180718 // sshr v24.8h, v24.8h, #8
+	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
+	WORD $0x6f180698 // ushr v24.8h, v20.8h, #8
+	WORD $0x4f180659 // sshr v25.8h, v18.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
+	WORD $0x4e780ef7 // sqadd v23.8h, v23.8h, v24.8h
+	WORD $0x4f0787f8 // movi v24.8h, #0xff
+	WORD $0x4e381e98 // and v24.16b, v20.16b, v24.16b
+	WORD $0x4f185679 // shl v25.8h, v19.8h, #8
+	WORD $0x4f180739 // sshr v25.8h, v25.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
 	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
-	WORD $0x4f1804f7 // sshr v23.8h, v7.8h, #8
-	WORD $0x4e779e94 // mul v20.8h, v20.8h, v23.8h
-	WORD $0x4e740ed4 // sqadd v20.8h, v22.8h, v20.8h
-	WORD $0x4e758673 // add v19.8h, v19.8h, v21.8h
-	WORD $0x4e748610 // add v16.8h, v16.8h, v20.8h
+	WORD $0x4f180679 // sshr v25.8h, v19.8h, #8
+	WORD $0x4e799e94 // mul v20.8h, v20.8h, v25.8h
+	WORD $0x4e740f14 // sqadd v20.8h, v24.8h, v20.8h
+	WORD $0x4e7585ad // add v13.8h, v13.8h, v21.8h
+	WORD $0x4e7685ce // add v14.8h, v14.8h, v22.8h
+	WORD $0x4e7785ef // add v15.8h, v15.8h, v23.8h
+	WORD $0x4e74858c // add v12.8h, v12.8h, v20.8h
 	FMOVS 28(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180484 // sshr v4.8h, v4.8h, #8
-	WORD $0x4e649ec4 // mul v4.8h, v22.8h, v4.8h
-	WORD $0x4e640ea4 // sqadd v4.8h, v21.8h, v4.8h
+	WORD $0x4f180610 // sshr v16.8h, v16.8h, #8
+	WORD $0x4e709ed0 // mul v16.8h, v22.8h, v16.8h
+	WORD $0x4e700eb0 // sqadd v16.8h, v21.8h, v16.8h
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854b6 // shl v22.8h, v5.8h, #8
+	WORD $0x4f185636 // shl v22.8h, v17.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804a5 // sshr v5.8h, v5.8h, #8
-	WORD $0x4e659ec5 // mul v5.8h, v22.8h, v5.8h
-	WORD $0x4e650ea5 // sqadd v5.8h, v21.8h, v5.8h
-	WORD $0x4e648400 // add v0.8h, v0.8h, v4.8h
-	WORD $0x4e658421 // add v1.8h, v1.8h, v5.8h
-	WORD $0x4f0787e4 // movi v4.8h, #0xff
-	WORD $0x4e241e84 // and v4.16b, v20.16b, v4.16b
-	WORD $0x4f1854c5 // shl v5.8h, v6.8h, #8
-	WORD $0x4f1804a5 // sshr v5.8h, v5.8h, #8
-	WORD $0x4e659c84 // mul v4.8h, v4.8h, v5.8h
-	WORD $0x6f180685 // ushr v5.8h, v20.8h, #8
-	WORD $0x4f1804c6 // sshr v6.8h, v6.8h, #8
-	WORD $0x4e669ca5 // mul v5.8h, v5.8h, v6.8h
-	WORD $0x4e650c84 // sqadd v4.8h, v4.8h, v5.8h
-	WORD $0x4f0787e5 // movi v5.8h, #0xff
-	WORD $0x4e251e85 // and v5.16b, v20.16b, v5.16b
-	WORD $0x4f1854e6 // shl v6.8h, v7.8h, #8
-	WORD $0x4f1804c6 // sshr v6.8h, v6.8h, #8
-	WORD $0x4e669ca5 // mul v5.8h, v5.8h, v6.8h
-	WORD $0x6f180686 // ushr v6.8h, v20.8h, #8
-	WORD $0x4f1804e7 // sshr v7.8h, v7.8h, #8
-	WORD $0x4e679cc6 // mul v6.8h, v6.8h, v7.8h
-	WORD $0x4e660ca5 // sqadd v5.8h, v5.8h, v6.8h
-	WORD $0x4e648442 // add v2.8h, v2.8h, v4.8h
-	WORD $0x4e658463 // add v3.8h, v3.8h, v5.8h
-	FLDPQ 128(R8), (F4, F5)
-	FLDPQ 160(R8), (F6, F7)
+	WORD $0x4f180631 // sshr v17.8h, v17.8h, #8
+	WORD $0x4e719ed1 // mul v17.8h, v22.8h, v17.8h
+	WORD $0x4e710eb1 // sqadd v17.8h, v21.8h, v17.8h
+	WORD $0x4f0787f5 // movi v21.8h, #0xff
+	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
+	WORD $0x4f185656 // shl v22.8h, v18.8h, #8
+	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
+	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
+	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
+	WORD $0x4f180652 // sshr v18.8h, v18.8h, #8
+	WORD $0x4e729ed2 // mul v18.8h, v22.8h, v18.8h
+	WORD $0x4e720eb2 // sqadd v18.8h, v21.8h, v18.8h
+	WORD $0x4f0787f5 // movi v21.8h, #0xff
+	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
+	WORD $0x4f185676 // shl v22.8h, v19.8h, #8
+	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
+	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
+	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
+	WORD $0x4f180673 // sshr v19.8h, v19.8h, #8
+	WORD $0x4e739e93 // mul v19.8h, v20.8h, v19.8h
+	WORD $0x4e730eb3 // sqadd v19.8h, v21.8h, v19.8h
+	WORD $0x4e708400 // add v0.8h, v0.8h, v16.8h
+	WORD $0x4e718421 // add v1.8h, v1.8h, v17.8h
+	WORD $0x4e728442 // add v2.8h, v2.8h, v18.8h
+	WORD $0x4e738463 // add v3.8h, v3.8h, v19.8h
+	FLDPQ 128(R8), (F16, F17)
+	FLDPQ 160(R8), (F18, F19)
 	FMOVS 32(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180497 // sshr v23.8h, v4.8h, #8
+	WORD $0x4f180617 // sshr v23.8h, v16.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
 	WORD $0x4f0787f6 // movi v22.8h, #0xff
 	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854b7 // shl v23.8h, v5.8h, #8
+	WORD $0x4f185637 // shl v23.8h, v17.8h, #8
 	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x6f180697 // ushr v23.8h, v20.8h, #8
-	WORD $0x4f1804b8 // sshr v24.8h, v5.8h, #8
+	WORD $0x4f180638 // sshr v24.8h, v17.8h, #8
 	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
 	WORD $0x4e770ed6 // sqadd v22.8h, v22.8h, v23.8h
-	WORD $0x4e758529 // add v9.8h, v9.8h, v21.8h
-	WORD $0x4e76854a // add v10.8h, v10.8h, v22.8h
-	WORD $0x4f0787f5 // movi v21.8h, #0xff
-	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854d6 // shl v22.8h, v6.8h, #8
-	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
-	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
-	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804d7 // sshr v23.8h, v6.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
-	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
-	WORD $0x4f0787f6 // movi v22.8h, #0xff
-	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854f7 // shl v23.8h, v7.8h, #8
-	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
+	WORD $0x4f0787f7 // movi v23.8h, #0xff
+	WORD $0x4e371e97 // and v23.16b, v20.16b, v23.16b
+	WORD $0x4f185658 // shl v24.8h, v18.8h, #8
+	WORD $0x4f180718 // sshr v24.8h, v24.8h, #8
+	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
+	WORD $0x6f180698 // ushr v24.8h, v20.8h, #8
+	WORD $0x4f180659 // sshr v25.8h, v18.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
+	WORD $0x4e780ef7 // sqadd v23.8h, v23.8h, v24.8h
+	WORD $0x4f0787f8 // movi v24.8h, #0xff
+	WORD $0x4e381e98 // and v24.16b, v20.16b, v24.16b
+	WORD $0x4f185679 // shl v25.8h, v19.8h, #8
+	WORD $0x4f180739 // sshr v25.8h, v25.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
 	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
-	WORD $0x4f1804f7 // sshr v23.8h, v7.8h, #8
-	WORD $0x4e779e94 // mul v20.8h, v20.8h, v23.8h
-	WORD $0x4e740ed4 // sqadd v20.8h, v22.8h, v20.8h
-	WORD $0x4e75856b // add v11.8h, v11.8h, v21.8h
-	WORD $0x4e748508 // add v8.8h, v8.8h, v20.8h
+	WORD $0x4f180679 // sshr v25.8h, v19.8h, #8
+	WORD $0x4e799e94 // mul v20.8h, v20.8h, v25.8h
+	WORD $0x4e740f14 // sqadd v20.8h, v24.8h, v20.8h
+	WORD $0x4e7584a5 // add v5.8h, v5.8h, v21.8h
+	WORD $0x4e7684c6 // add v6.8h, v6.8h, v22.8h
+	WORD $0x4e7784e7 // add v7.8h, v7.8h, v23.8h
+	WORD $0x4e748484 // add v4.8h, v4.8h, v20.8h
 	FMOVS 36(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180497 // sshr v23.8h, v4.8h, #8
+	WORD $0x4f180617 // sshr v23.8h, v16.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
 	WORD $0x4f0787f6 // movi v22.8h, #0xff
 	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854b7 // shl v23.8h, v5.8h, #8
+	WORD $0x4f185637 // shl v23.8h, v17.8h, #8
 	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x6f180697 // ushr v23.8h, v20.8h, #8
-	WORD $0x4f1804b8 // sshr v24.8h, v5.8h, #8
+	WORD $0x4f180638 // sshr v24.8h, v17.8h, #8
 	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
 	WORD $0x4e770ed6 // sqadd v22.8h, v22.8h, v23.8h
-	WORD $0x4e7585ad // add v13.8h, v13.8h, v21.8h
-	WORD $0x4e7685ce // add v14.8h, v14.8h, v22.8h
-	WORD $0x4f0787f5 // movi v21.8h, #0xff
-	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854d6 // shl v22.8h, v6.8h, #8
-	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
-	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
-	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804d7 // sshr v23.8h, v6.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
-	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
-	WORD $0x4f0787f6 // movi v22.8h, #0xff
-	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854f7 // shl v23.8h, v7.8h, #8
-	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
+	WORD $0x4f0787f7 // movi v23.8h, #0xff
+	WORD $0x4e371e97 // and v23.16b, v20.16b, v23.16b
+	WORD $0x4f185658 // shl v24.8h, v18.8h, #8
+	WORD $0x4f180718 // sshr v24.8h, v24.8h, #8
+	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
+	WORD $0x6f180698 // ushr v24.8h, v20.8h, #8
+	WORD $0x4f180659 // sshr v25.8h, v18.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
+	WORD $0x4e780ef7 // sqadd v23.8h, v23.8h, v24.8h
+	WORD $0x4f0787f8 // movi v24.8h, #0xff
+	WORD $0x4e381e98 // and v24.16b, v20.16b, v24.16b
+	WORD $0x4f185679 // shl v25.8h, v19.8h, #8
+	WORD $0x4f180739 // sshr v25.8h, v25.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
 	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
-	WORD $0x4f1804f7 // sshr v23.8h, v7.8h, #8
-	WORD $0x4e779e94 // mul v20.8h, v20.8h, v23.8h
-	WORD $0x4e740ed4 // sqadd v20.8h, v22.8h, v20.8h
-	WORD $0x4e7585ef // add v15.8h, v15.8h, v21.8h
-	WORD $0x4e74858c // add v12.8h, v12.8h, v20.8h
+	WORD $0x4f180679 // sshr v25.8h, v19.8h, #8
+	WORD $0x4e799e94 // mul v20.8h, v20.8h, v25.8h
+	WORD $0x4e740f14 // sqadd v20.8h, v24.8h, v20.8h
+	WORD $0x4e758529 // add v9.8h, v9.8h, v21.8h
+	WORD $0x4e76854a // add v10.8h, v10.8h, v22.8h
+	WORD $0x4e77856b // add v11.8h, v11.8h, v23.8h
+	WORD $0x4e748508 // add v8.8h, v8.8h, v20.8h
 	FMOVS 40(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180497 // sshr v23.8h, v4.8h, #8
+	WORD $0x4f180617 // sshr v23.8h, v16.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
 	WORD $0x4f0787f6 // movi v22.8h, #0xff
 	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854b7 // shl v23.8h, v5.8h, #8
+	WORD $0x4f185637 // shl v23.8h, v17.8h, #8
 	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x6f180697 // ushr v23.8h, v20.8h, #8
-	WORD $0x4f1804b8 // sshr v24.8h, v5.8h, #8
+	WORD $0x4f180638 // sshr v24.8h, v17.8h, #8
 	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
 	WORD $0x4e770ed6 // sqadd v22.8h, v22.8h, v23.8h
-	WORD $0x4e758631 // add v17.8h, v17.8h, v21.8h
-	WORD $0x4e768652 // add v18.8h, v18.8h, v22.8h
-	WORD $0x4f0787f5 // movi v21.8h, #0xff
-	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854d6 // shl v22.8h, v6.8h, #8
-	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
-	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
-	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804d7 // sshr v23.8h, v6.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
-	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
-	WORD $0x4f0787f6 // movi v22.8h, #0xff
-	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854f7 // shl v23.8h, v7.8h, #8
-	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
+	WORD $0x4f0787f7 // movi v23.8h, #0xff
+	WORD $0x4e371e97 // and v23.16b, v20.16b, v23.16b
+	WORD $0x4f185658 // shl v24.8h, v18.8h, #8
+	WORD $0x4f180718 // sshr v24.8h, v24.8h, #8
+	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
+	WORD $0x6f180698 // ushr v24.8h, v20.8h, #8
+	WORD $0x4f180659 // sshr v25.8h, v18.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
+	WORD $0x4e780ef7 // sqadd v23.8h, v23.8h, v24.8h
+	WORD $0x4f0787f8 // movi v24.8h, #0xff
+	WORD $0x4e381e98 // and v24.16b, v20.16b, v24.16b
+	WORD $0x4f185679 // shl v25.8h, v19.8h, #8
+	WORD $0x4f180739 // sshr v25.8h, v25.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
 	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
-	WORD $0x4f1804f7 // sshr v23.8h, v7.8h, #8
-	WORD $0x4e779e94 // mul v20.8h, v20.8h, v23.8h
-	WORD $0x4e740ed4 // sqadd v20.8h, v22.8h, v20.8h
-	WORD $0x4e758673 // add v19.8h, v19.8h, v21.8h
-	WORD $0x4e748610 // add v16.8h, v16.8h, v20.8h
+	WORD $0x4f180679 // sshr v25.8h, v19.8h, #8
+	WORD $0x4e799e94 // mul v20.8h, v20.8h, v25.8h
+	WORD $0x4e740f14 // sqadd v20.8h, v24.8h, v20.8h
+	WORD $0x4e7585ad // add v13.8h, v13.8h, v21.8h
+	WORD $0x4e7685ce // add v14.8h, v14.8h, v22.8h
+	WORD $0x4e7785ef // add v15.8h, v15.8h, v23.8h
+	WORD $0x4e74858c // add v12.8h, v12.8h, v20.8h
 	FMOVS 44(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180484 // sshr v4.8h, v4.8h, #8
-	WORD $0x4e649ec4 // mul v4.8h, v22.8h, v4.8h
-	WORD $0x4e640ea4 // sqadd v4.8h, v21.8h, v4.8h
+	WORD $0x4f180610 // sshr v16.8h, v16.8h, #8
+	WORD $0x4e709ed0 // mul v16.8h, v22.8h, v16.8h
+	WORD $0x4e700eb0 // sqadd v16.8h, v21.8h, v16.8h
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854b6 // shl v22.8h, v5.8h, #8
+	WORD $0x4f185636 // shl v22.8h, v17.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804a5 // sshr v5.8h, v5.8h, #8
-	WORD $0x4e659ec5 // mul v5.8h, v22.8h, v5.8h
-	WORD $0x4e650ea5 // sqadd v5.8h, v21.8h, v5.8h
-	WORD $0x4e648400 // add v0.8h, v0.8h, v4.8h
-	WORD $0x4e658421 // add v1.8h, v1.8h, v5.8h
-	WORD $0x4f0787e4 // movi v4.8h, #0xff
-	WORD $0x4e241e84 // and v4.16b, v20.16b, v4.16b
-	WORD $0x4f1854c5 // shl v5.8h, v6.8h, #8
-	WORD $0x4f1804a5 // sshr v5.8h, v5.8h, #8
-	WORD $0x4e659c84 // mul v4.8h, v4.8h, v5.8h
-	WORD $0x6f180685 // ushr v5.8h, v20.8h, #8
-	WORD $0x4f1804c6 // sshr v6.8h, v6.8h, #8
-	WORD $0x4e669ca5 // mul v5.8h, v5.8h, v6.8h
-	WORD $0x4e650c84 // sqadd v4.8h, v4.8h, v5.8h
-	WORD $0x4f0787e5 // movi v5.8h, #0xff
-	WORD $0x4e251e85 // and v5.16b, v20.16b, v5.16b
-	WORD $0x4f1854e6 // shl v6.8h, v7.8h, #8
-	WORD $0x4f1804c6 // sshr v6.8h, v6.8h, #8
-	WORD $0x4e669ca5 // mul v5.8h, v5.8h, v6.8h
-	WORD $0x6f180686 // ushr v6.8h, v20.8h, #8
-	WORD $0x4f1804e7 // sshr v7.8h, v7.8h, #8
-	WORD $0x4e679cc6 // mul v6.8h, v6.8h, v7.8h
-	WORD $0x4e660ca5 // sqadd v5.8h, v5.8h, v6.8h
-	WORD $0x4e648442 // add v2.8h, v2.8h, v4.8h
-	WORD $0x4e658463 // add v3.8h, v3.8h, v5.8h
-	FLDPQ 192(R8), (F4, F5)
-	FLDPQ 224(R8), (F6, F7)
+	WORD $0x4f180631 // sshr v17.8h, v17.8h, #8
+	WORD $0x4e719ed1 // mul v17.8h, v22.8h, v17.8h
+	WORD $0x4e710eb1 // sqadd v17.8h, v21.8h, v17.8h
+	WORD $0x4f0787f5 // movi v21.8h, #0xff
+	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
+	WORD $0x4f185656 // shl v22.8h, v18.8h, #8
+	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
+	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
+	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
+	WORD $0x4f180652 // sshr v18.8h, v18.8h, #8
+	WORD $0x4e729ed2 // mul v18.8h, v22.8h, v18.8h
+	WORD $0x4e720eb2 // sqadd v18.8h, v21.8h, v18.8h
+	WORD $0x4f0787f5 // movi v21.8h, #0xff
+	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
+	WORD $0x4f185676 // shl v22.8h, v19.8h, #8
+	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
+	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
+	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
+	WORD $0x4f180673 // sshr v19.8h, v19.8h, #8
+	WORD $0x4e739e93 // mul v19.8h, v20.8h, v19.8h
+	WORD $0x4e730eb3 // sqadd v19.8h, v21.8h, v19.8h
+	WORD $0x4e708400 // add v0.8h, v0.8h, v16.8h
+	WORD $0x4e718421 // add v1.8h, v1.8h, v17.8h
+	WORD $0x4e728442 // add v2.8h, v2.8h, v18.8h
+	WORD $0x4e738463 // add v3.8h, v3.8h, v19.8h
+	FLDPQ 192(R8), (F16, F17)
+	FLDPQ 224(R8), (F18, F19)
 	FMOVS 48(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180497 // sshr v23.8h, v4.8h, #8
+	WORD $0x4f180617 // sshr v23.8h, v16.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
 	WORD $0x4f0787f6 // movi v22.8h, #0xff
 	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854b7 // shl v23.8h, v5.8h, #8
+	WORD $0x4f185637 // shl v23.8h, v17.8h, #8
 	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x6f180697 // ushr v23.8h, v20.8h, #8
-	WORD $0x4f1804b8 // sshr v24.8h, v5.8h, #8
+	WORD $0x4f180638 // sshr v24.8h, v17.8h, #8
 	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
 	WORD $0x4e770ed6 // sqadd v22.8h, v22.8h, v23.8h
-	WORD $0x4e758529 // add v9.8h, v9.8h, v21.8h
-	WORD $0x4e76854a // add v10.8h, v10.8h, v22.8h
-	WORD $0x4f0787f5 // movi v21.8h, #0xff
-	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854d6 // shl v22.8h, v6.8h, #8
-	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
-	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
-	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804d7 // sshr v23.8h, v6.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
-	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
-	WORD $0x4f0787f6 // movi v22.8h, #0xff
-	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854f7 // shl v23.8h, v7.8h, #8
-	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
+	WORD $0x4f0787f7 // movi v23.8h, #0xff
+	WORD $0x4e371e97 // and v23.16b, v20.16b, v23.16b
+	WORD $0x4f185658 // shl v24.8h, v18.8h, #8
+	WORD $0x4f180718 // sshr v24.8h, v24.8h, #8
+	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
+	WORD $0x6f180698 // ushr v24.8h, v20.8h, #8
+	WORD $0x4f180659 // sshr v25.8h, v18.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
+	WORD $0x4e780ef7 // sqadd v23.8h, v23.8h, v24.8h
+	WORD $0x4f0787f8 // movi v24.8h, #0xff
+	WORD $0x4e381e98 // and v24.16b, v20.16b, v24.16b
+	WORD $0x4f185679 // shl v25.8h, v19.8h, #8
+	WORD $0x4f180739 // sshr v25.8h, v25.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
 	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
-	WORD $0x4f1804f7 // sshr v23.8h, v7.8h, #8
-	WORD $0x4e779e94 // mul v20.8h, v20.8h, v23.8h
-	WORD $0x4e740ed4 // sqadd v20.8h, v22.8h, v20.8h
-	WORD $0x4e75856b // add v11.8h, v11.8h, v21.8h
-	WORD $0x4e748508 // add v8.8h, v8.8h, v20.8h
+	WORD $0x4f180679 // sshr v25.8h, v19.8h, #8
+	WORD $0x4e799e94 // mul v20.8h, v20.8h, v25.8h
+	WORD $0x4e740f14 // sqadd v20.8h, v24.8h, v20.8h
+	WORD $0x4e7584a5 // add v5.8h, v5.8h, v21.8h
+	WORD $0x4e7684c6 // add v6.8h, v6.8h, v22.8h
+	WORD $0x4e7784e7 // add v7.8h, v7.8h, v23.8h
+	WORD $0x4e748484 // add v4.8h, v4.8h, v20.8h
 	FMOVS 52(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180497 // sshr v23.8h, v4.8h, #8
+	WORD $0x4f180617 // sshr v23.8h, v16.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
 	WORD $0x4f0787f6 // movi v22.8h, #0xff
 	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854b7 // shl v23.8h, v5.8h, #8
+	WORD $0x4f185637 // shl v23.8h, v17.8h, #8
 	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x6f180697 // ushr v23.8h, v20.8h, #8
-	WORD $0x4f1804b8 // sshr v24.8h, v5.8h, #8
+	WORD $0x4f180638 // sshr v24.8h, v17.8h, #8
 	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
 	WORD $0x4e770ed6 // sqadd v22.8h, v22.8h, v23.8h
-	WORD $0x4e7585ad // add v13.8h, v13.8h, v21.8h
-	WORD $0x4e7685ce // add v14.8h, v14.8h, v22.8h
-	WORD $0x4f0787f5 // movi v21.8h, #0xff
-	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854d6 // shl v22.8h, v6.8h, #8
-	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
-	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
-	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804d7 // sshr v23.8h, v6.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
-	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
-	WORD $0x4f0787f6 // movi v22.8h, #0xff
-	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854f7 // shl v23.8h, v7.8h, #8
-	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
+	WORD $0x4f0787f7 // movi v23.8h, #0xff
+	WORD $0x4e371e97 // and v23.16b, v20.16b, v23.16b
+	WORD $0x4f185658 // shl v24.8h, v18.8h, #8
+	WORD $0x4f180718 // sshr v24.8h, v24.8h, #8
+	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
+	WORD $0x6f180698 // ushr v24.8h, v20.8h, #8
+	WORD $0x4f180659 // sshr v25.8h, v18.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
+	WORD $0x4e780ef7 // sqadd v23.8h, v23.8h, v24.8h
+	WORD $0x4f0787f8 // movi v24.8h, #0xff
+	WORD $0x4e381e98 // and v24.16b, v20.16b, v24.16b
+	WORD $0x4f185679 // shl v25.8h, v19.8h, #8
+	WORD $0x4f180739 // sshr v25.8h, v25.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
 	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
-	WORD $0x4f1804f7 // sshr v23.8h, v7.8h, #8
-	WORD $0x4e779e94 // mul v20.8h, v20.8h, v23.8h
-	WORD $0x4e740ed4 // sqadd v20.8h, v22.8h, v20.8h
-	WORD $0x4e7585ef // add v15.8h, v15.8h, v21.8h
-	WORD $0x4e74858c // add v12.8h, v12.8h, v20.8h
+	WORD $0x4f180679 // sshr v25.8h, v19.8h, #8
+	WORD $0x4e799e94 // mul v20.8h, v20.8h, v25.8h
+	WORD $0x4e740f14 // sqadd v20.8h, v24.8h, v20.8h
+	WORD $0x4e758529 // add v9.8h, v9.8h, v21.8h
+	WORD $0x4e76854a // add v10.8h, v10.8h, v22.8h
+	WORD $0x4e77856b // add v11.8h, v11.8h, v23.8h
+	WORD $0x4e748508 // add v8.8h, v8.8h, v20.8h
 	FMOVS 56(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180497 // sshr v23.8h, v4.8h, #8
+	WORD $0x4f180617 // sshr v23.8h, v16.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
 	WORD $0x4f0787f6 // movi v22.8h, #0xff
 	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854b7 // shl v23.8h, v5.8h, #8
+	WORD $0x4f185637 // shl v23.8h, v17.8h, #8
 	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x6f180697 // ushr v23.8h, v20.8h, #8
-	WORD $0x4f1804b8 // sshr v24.8h, v5.8h, #8
+	WORD $0x4f180638 // sshr v24.8h, v17.8h, #8
 	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
 	WORD $0x4e770ed6 // sqadd v22.8h, v22.8h, v23.8h
-	WORD $0x4e758631 // add v17.8h, v17.8h, v21.8h
-	WORD $0x4e768652 // add v18.8h, v18.8h, v22.8h
-	WORD $0x4f0787f5 // movi v21.8h, #0xff
-	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854d6 // shl v22.8h, v6.8h, #8
-	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
-	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
-	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804d7 // sshr v23.8h, v6.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
-	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
-	WORD $0x4f0787f6 // movi v22.8h, #0xff
-	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854f7 // shl v23.8h, v7.8h, #8
-	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
+	WORD $0x4f0787f7 // movi v23.8h, #0xff
+	WORD $0x4e371e97 // and v23.16b, v20.16b, v23.16b
+	WORD $0x4f185658 // shl v24.8h, v18.8h, #8
+	WORD $0x4f180718 // sshr v24.8h, v24.8h, #8
+	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
+	WORD $0x6f180698 // ushr v24.8h, v20.8h, #8
+	WORD $0x4f180659 // sshr v25.8h, v18.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
+	WORD $0x4e780ef7 // sqadd v23.8h, v23.8h, v24.8h
+	WORD $0x4f0787f8 // movi v24.8h, #0xff
+	WORD $0x4e381e98 // and v24.16b, v20.16b, v24.16b
+	WORD $0x4f185679 // shl v25.8h, v19.8h, #8
+	WORD $0x4f180739 // sshr v25.8h, v25.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
 	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
-	WORD $0x4f1804f7 // sshr v23.8h, v7.8h, #8
-	WORD $0x4e779e94 // mul v20.8h, v20.8h, v23.8h
-	WORD $0x4e740ed4 // sqadd v20.8h, v22.8h, v20.8h
-	WORD $0x4e758673 // add v19.8h, v19.8h, v21.8h
-	WORD $0x4e748610 // add v16.8h, v16.8h, v20.8h
+	WORD $0x4f180679 // sshr v25.8h, v19.8h, #8
+	WORD $0x4e799e94 // mul v20.8h, v20.8h, v25.8h
+	WORD $0x4e740f14 // sqadd v20.8h, v24.8h, v20.8h
+	WORD $0x4e7585ad // add v13.8h, v13.8h, v21.8h
+	WORD $0x4e7685ce // add v14.8h, v14.8h, v22.8h
+	WORD $0x4e7785ef // add v15.8h, v15.8h, v23.8h
+	WORD $0x4e74858c // add v12.8h, v12.8h, v20.8h
 	FMOVS 60(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180484 // sshr v4.8h, v4.8h, #8
-	WORD $0x4e649ec4 // mul v4.8h, v22.8h, v4.8h
-	WORD $0x4e640ea4 // sqadd v4.8h, v21.8h, v4.8h
+	WORD $0x4f180610 // sshr v16.8h, v16.8h, #8
+	WORD $0x4e709ed0 // mul v16.8h, v22.8h, v16.8h
+	WORD $0x4e700eb0 // sqadd v16.8h, v21.8h, v16.8h
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854b6 // shl v22.8h, v5.8h, #8
+	WORD $0x4f185636 // shl v22.8h, v17.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804a5 // sshr v5.8h, v5.8h, #8
-	WORD $0x4e659ec5 // mul v5.8h, v22.8h, v5.8h
-	WORD $0x4e650ea5 // sqadd v5.8h, v21.8h, v5.8h
-	WORD $0x4e648400 // add v0.8h, v0.8h, v4.8h
-	WORD $0x4e658421 // add v1.8h, v1.8h, v5.8h
-	WORD $0x4f0787e4 // movi v4.8h, #0xff
-	WORD $0x4e241e84 // and v4.16b, v20.16b, v4.16b
-	WORD $0x4f1854c5 // shl v5.8h, v6.8h, #8
-	WORD $0x4f1804a5 // sshr v5.8h, v5.8h, #8
-	WORD $0x4e659c84 // mul v4.8h, v4.8h, v5.8h
-	WORD $0x6f180685 // ushr v5.8h, v20.8h, #8
-	WORD $0x4f1804c6 // sshr v6.8h, v6.8h, #8
-	WORD $0x4e669ca5 // mul v5.8h, v5.8h, v6.8h
-	WORD $0x4e650c84 // sqadd v4.8h, v4.8h, v5.8h
-	WORD $0x4f0787e5 // movi v5.8h, #0xff
-	WORD $0x4e251e85 // and v5.16b, v20.16b, v5.16b
-	WORD $0x4f1854e6 // shl v6.8h, v7.8h, #8
-	WORD $0x4f1804c6 // sshr v6.8h, v6.8h, #8
-	WORD $0x4e669ca5 // mul v5.8h, v5.8h, v6.8h
-	WORD $0x6f180686 // ushr v6.8h, v20.8h, #8
-	WORD $0x4f1804e7 // sshr v7.8h, v7.8h, #8
-	WORD $0x4e679cc6 // mul v6.8h, v6.8h, v7.8h
-	WORD $0x4e660ca5 // sqadd v5.8h, v5.8h, v6.8h
-	WORD $0x4e648442 // add v2.8h, v2.8h, v4.8h
-	WORD $0x4e658463 // add v3.8h, v3.8h, v5.8h
-	FLDPQ 256(R8), (F4, F5)
-	FLDPQ 288(R8), (F6, F7)
+	WORD $0x4f180631 // sshr v17.8h, v17.8h, #8
+	WORD $0x4e719ed1 // mul v17.8h, v22.8h, v17.8h
+	WORD $0x4e710eb1 // sqadd v17.8h, v21.8h, v17.8h
+	WORD $0x4f0787f5 // movi v21.8h, #0xff
+	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
+	WORD $0x4f185656 // shl v22.8h, v18.8h, #8
+	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
+	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
+	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
+	WORD $0x4f180652 // sshr v18.8h, v18.8h, #8
+	WORD $0x4e729ed2 // mul v18.8h, v22.8h, v18.8h
+	WORD $0x4e720eb2 // sqadd v18.8h, v21.8h, v18.8h
+	WORD $0x4f0787f5 // movi v21.8h, #0xff
+	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
+	WORD $0x4f185676 // shl v22.8h, v19.8h, #8
+	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
+	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
+	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
+	WORD $0x4f180673 // sshr v19.8h, v19.8h, #8
+	WORD $0x4e739e93 // mul v19.8h, v20.8h, v19.8h
+	WORD $0x4e730eb3 // sqadd v19.8h, v21.8h, v19.8h
+	WORD $0x4e708400 // add v0.8h, v0.8h, v16.8h
+	WORD $0x4e718421 // add v1.8h, v1.8h, v17.8h
+	WORD $0x4e728442 // add v2.8h, v2.8h, v18.8h
+	WORD $0x4e738463 // add v3.8h, v3.8h, v19.8h
+	FLDPQ 256(R8), (F16, F17)
+	FLDPQ 288(R8), (F18, F19)
 	FMOVS 64(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180497 // sshr v23.8h, v4.8h, #8
+	WORD $0x4f180617 // sshr v23.8h, v16.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
 	WORD $0x4f0787f6 // movi v22.8h, #0xff
 	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854b7 // shl v23.8h, v5.8h, #8
+	WORD $0x4f185637 // shl v23.8h, v17.8h, #8
 	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x6f180697 // ushr v23.8h, v20.8h, #8
-	WORD $0x4f1804b8 // sshr v24.8h, v5.8h, #8
+	WORD $0x4f180638 // sshr v24.8h, v17.8h, #8
 	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
 	WORD $0x4e770ed6 // sqadd v22.8h, v22.8h, v23.8h
-	WORD $0x4e758529 // add v9.8h, v9.8h, v21.8h
-	WORD $0x4e76854a // add v10.8h, v10.8h, v22.8h
-	WORD $0x4f0787f5 // movi v21.8h, #0xff
-	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854d6 // shl v22.8h, v6.8h, #8
-	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
-	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
-	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804d7 // sshr v23.8h, v6.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
-	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
-	WORD $0x4f0787f6 // movi v22.8h, #0xff
-	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854f7 // shl v23.8h, v7.8h, #8
-	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
+	WORD $0x4f0787f7 // movi v23.8h, #0xff
+	WORD $0x4e371e97 // and v23.16b, v20.16b, v23.16b
+	WORD $0x4f185658 // shl v24.8h, v18.8h, #8
+	WORD $0x4f180718 // sshr v24.8h, v24.8h, #8
+	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
+	WORD $0x6f180698 // ushr v24.8h, v20.8h, #8
+	WORD $0x4f180659 // sshr v25.8h, v18.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
+	WORD $0x4e780ef7 // sqadd v23.8h, v23.8h, v24.8h
+	WORD $0x4f0787f8 // movi v24.8h, #0xff
+	WORD $0x4e381e98 // and v24.16b, v20.16b, v24.16b
+	WORD $0x4f185679 // shl v25.8h, v19.8h, #8
+	WORD $0x4f180739 // sshr v25.8h, v25.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
 	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
-	WORD $0x4f1804f7 // sshr v23.8h, v7.8h, #8
-	WORD $0x4e779e94 // mul v20.8h, v20.8h, v23.8h
-	WORD $0x4e740ed4 // sqadd v20.8h, v22.8h, v20.8h
-	WORD $0x4e75856b // add v11.8h, v11.8h, v21.8h
-	WORD $0x4e748508 // add v8.8h, v8.8h, v20.8h
+	WORD $0x4f180679 // sshr v25.8h, v19.8h, #8
+	WORD $0x4e799e94 // mul v20.8h, v20.8h, v25.8h
+	WORD $0x4e740f14 // sqadd v20.8h, v24.8h, v20.8h
+	WORD $0x4e7584a5 // add v5.8h, v5.8h, v21.8h
+	WORD $0x4e7684c6 // add v6.8h, v6.8h, v22.8h
+	WORD $0x4e7784e7 // add v7.8h, v7.8h, v23.8h
+	WORD $0x4e748484 // add v4.8h, v4.8h, v20.8h
 	FMOVS 68(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180497 // sshr v23.8h, v4.8h, #8
+	WORD $0x4f180617 // sshr v23.8h, v16.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
 	WORD $0x4f0787f6 // movi v22.8h, #0xff
 	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854b7 // shl v23.8h, v5.8h, #8
+	WORD $0x4f185637 // shl v23.8h, v17.8h, #8
 	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x6f180697 // ushr v23.8h, v20.8h, #8
-	WORD $0x4f1804b8 // sshr v24.8h, v5.8h, #8
+	WORD $0x4f180638 // sshr v24.8h, v17.8h, #8
 	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
 	WORD $0x4e770ed6 // sqadd v22.8h, v22.8h, v23.8h
-	WORD $0x4e7585ad // add v13.8h, v13.8h, v21.8h
-	WORD $0x4e7685ce // add v14.8h, v14.8h, v22.8h
-	WORD $0x4f0787f5 // movi v21.8h, #0xff
-	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854d6 // shl v22.8h, v6.8h, #8
-	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
-	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
-	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804d7 // sshr v23.8h, v6.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
-	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
-	WORD $0x4f0787f6 // movi v22.8h, #0xff
-	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854f7 // shl v23.8h, v7.8h, #8
-	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
+	WORD $0x4f0787f7 // movi v23.8h, #0xff
+	WORD $0x4e371e97 // and v23.16b, v20.16b, v23.16b
+	WORD $0x4f185658 // shl v24.8h, v18.8h, #8
+	WORD $0x4f180718 // sshr v24.8h, v24.8h, #8
+	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
+	WORD $0x6f180698 // ushr v24.8h, v20.8h, #8
+	WORD $0x4f180659 // sshr v25.8h, v18.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
+	WORD $0x4e780ef7 // sqadd v23.8h, v23.8h, v24.8h
+	WORD $0x4f0787f8 // movi v24.8h, #0xff
+	WORD $0x4e381e98 // and v24.16b, v20.16b, v24.16b
+	WORD $0x4f185679 // shl v25.8h, v19.8h, #8
+	WORD $0x4f180739 // sshr v25.8h, v25.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
 	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
-	WORD $0x4f1804f7 // sshr v23.8h, v7.8h, #8
-	WORD $0x4e779e94 // mul v20.8h, v20.8h, v23.8h
-	WORD $0x4e740ed4 // sqadd v20.8h, v22.8h, v20.8h
-	WORD $0x4e7585ef // add v15.8h, v15.8h, v21.8h
-	WORD $0x4e74858c // add v12.8h, v12.8h, v20.8h
+	WORD $0x4f180679 // sshr v25.8h, v19.8h, #8
+	WORD $0x4e799e94 // mul v20.8h, v20.8h, v25.8h
+	WORD $0x4e740f14 // sqadd v20.8h, v24.8h, v20.8h
+	WORD $0x4e758529 // add v9.8h, v9.8h, v21.8h
+	WORD $0x4e76854a // add v10.8h, v10.8h, v22.8h
+	WORD $0x4e77856b // add v11.8h, v11.8h, v23.8h
+	WORD $0x4e748508 // add v8.8h, v8.8h, v20.8h
 	FMOVS 72(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180497 // sshr v23.8h, v4.8h, #8
+	WORD $0x4f180617 // sshr v23.8h, v16.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
 	WORD $0x4f0787f6 // movi v22.8h, #0xff
 	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854b7 // shl v23.8h, v5.8h, #8
+	WORD $0x4f185637 // shl v23.8h, v17.8h, #8
 	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x6f180697 // ushr v23.8h, v20.8h, #8
-	WORD $0x4f1804b8 // sshr v24.8h, v5.8h, #8
+	WORD $0x4f180638 // sshr v24.8h, v17.8h, #8
 	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
 	WORD $0x4e770ed6 // sqadd v22.8h, v22.8h, v23.8h
-	WORD $0x4e758631 // add v17.8h, v17.8h, v21.8h
-	WORD $0x4e768652 // add v18.8h, v18.8h, v22.8h
-	WORD $0x4f0787f5 // movi v21.8h, #0xff
-	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854d6 // shl v22.8h, v6.8h, #8
-	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
-	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
-	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804d7 // sshr v23.8h, v6.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
-	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
-	WORD $0x4f0787f6 // movi v22.8h, #0xff
-	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854f7 // shl v23.8h, v7.8h, #8
-	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
+	WORD $0x4f0787f7 // movi v23.8h, #0xff
+	WORD $0x4e371e97 // and v23.16b, v20.16b, v23.16b
+	WORD $0x4f185658 // shl v24.8h, v18.8h, #8
+	WORD $0x4f180718 // sshr v24.8h, v24.8h, #8
+	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
+	WORD $0x6f180698 // ushr v24.8h, v20.8h, #8
+	WORD $0x4f180659 // sshr v25.8h, v18.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
+	WORD $0x4e780ef7 // sqadd v23.8h, v23.8h, v24.8h
+	WORD $0x4f0787f8 // movi v24.8h, #0xff
+	WORD $0x4e381e98 // and v24.16b, v20.16b, v24.16b
+	WORD $0x4f185679 // shl v25.8h, v19.8h, #8
+	WORD $0x4f180739 // sshr v25.8h, v25.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
 	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
-	WORD $0x4f1804f7 // sshr v23.8h, v7.8h, #8
-	WORD $0x4e779e94 // mul v20.8h, v20.8h, v23.8h
-	WORD $0x4e740ed4 // sqadd v20.8h, v22.8h, v20.8h
-	WORD $0x4e758673 // add v19.8h, v19.8h, v21.8h
-	WORD $0x4e748610 // add v16.8h, v16.8h, v20.8h
+	WORD $0x4f180679 // sshr v25.8h, v19.8h, #8
+	WORD $0x4e799e94 // mul v20.8h, v20.8h, v25.8h
+	WORD $0x4e740f14 // sqadd v20.8h, v24.8h, v20.8h
+	WORD $0x4e7585ad // add v13.8h, v13.8h, v21.8h
+	WORD $0x4e7685ce // add v14.8h, v14.8h, v22.8h
+	WORD $0x4e7785ef // add v15.8h, v15.8h, v23.8h
+	WORD $0x4e74858c // add v12.8h, v12.8h, v20.8h
 	FMOVS 76(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180484 // sshr v4.8h, v4.8h, #8
-	WORD $0x4e649ec4 // mul v4.8h, v22.8h, v4.8h
-	WORD $0x4e640ea4 // sqadd v4.8h, v21.8h, v4.8h
+	WORD $0x4f180610 // sshr v16.8h, v16.8h, #8
+	WORD $0x4e709ed0 // mul v16.8h, v22.8h, v16.8h
+	WORD $0x4e700eb0 // sqadd v16.8h, v21.8h, v16.8h
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854b6 // shl v22.8h, v5.8h, #8
+	WORD $0x4f185636 // shl v22.8h, v17.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804a5 // sshr v5.8h, v5.8h, #8
-	WORD $0x4e659ec5 // mul v5.8h, v22.8h, v5.8h
-	WORD $0x4e650ea5 // sqadd v5.8h, v21.8h, v5.8h
-	WORD $0x4e648400 // add v0.8h, v0.8h, v4.8h
-	WORD $0x4e658421 // add v1.8h, v1.8h, v5.8h
-	WORD $0x4f0787e4 // movi v4.8h, #0xff
-	WORD $0x4e241e84 // and v4.16b, v20.16b, v4.16b
-	WORD $0x4f1854c5 // shl v5.8h, v6.8h, #8
-	WORD $0x4f1804a5 // sshr v5.8h, v5.8h, #8
-	WORD $0x4e659c84 // mul v4.8h, v4.8h, v5.8h
-	WORD $0x6f180685 // ushr v5.8h, v20.8h, #8
-	WORD $0x4f1804c6 // sshr v6.8h, v6.8h, #8
-	WORD $0x4e669ca5 // mul v5.8h, v5.8h, v6.8h
-	WORD $0x4e650c84 // sqadd v4.8h, v4.8h, v5.8h
-	WORD $0x4f0787e5 // movi v5.8h, #0xff
-	WORD $0x4e251e85 // and v5.16b, v20.16b, v5.16b
-	WORD $0x4f1854e6 // shl v6.8h, v7.8h, #8
-	WORD $0x4f1804c6 // sshr v6.8h, v6.8h, #8
-	WORD $0x4e669ca5 // mul v5.8h, v5.8h, v6.8h
-	WORD $0x6f180686 // ushr v6.8h, v20.8h, #8
-	WORD $0x4f1804e7 // sshr v7.8h, v7.8h, #8
-	WORD $0x4e679cc6 // mul v6.8h, v6.8h, v7.8h
-	WORD $0x4e660ca5 // sqadd v5.8h, v5.8h, v6.8h
-	WORD $0x4e648442 // add v2.8h, v2.8h, v4.8h
-	WORD $0x4e658463 // add v3.8h, v3.8h, v5.8h
-	FLDPQ 320(R8), (F4, F5)
-	FLDPQ 352(R8), (F6, F7)
+	WORD $0x4f180631 // sshr v17.8h, v17.8h, #8
+	WORD $0x4e719ed1 // mul v17.8h, v22.8h, v17.8h
+	WORD $0x4e710eb1 // sqadd v17.8h, v21.8h, v17.8h
+	WORD $0x4f0787f5 // movi v21.8h, #0xff
+	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
+	WORD $0x4f185656 // shl v22.8h, v18.8h, #8
+	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
+	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
+	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
+	WORD $0x4f180652 // sshr v18.8h, v18.8h, #8
+	WORD $0x4e729ed2 // mul v18.8h, v22.8h, v18.8h
+	WORD $0x4e720eb2 // sqadd v18.8h, v21.8h, v18.8h
+	WORD $0x4f0787f5 // movi v21.8h, #0xff
+	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
+	WORD $0x4f185676 // shl v22.8h, v19.8h, #8
+	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
+	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
+	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
+	WORD $0x4f180673 // sshr v19.8h, v19.8h, #8
+	WORD $0x4e739e93 // mul v19.8h, v20.8h, v19.8h
+	WORD $0x4e730eb3 // sqadd v19.8h, v21.8h, v19.8h
+	WORD $0x4e708400 // add v0.8h, v0.8h, v16.8h
+	WORD $0x4e718421 // add v1.8h, v1.8h, v17.8h
+	WORD $0x4e728442 // add v2.8h, v2.8h, v18.8h
+	WORD $0x4e738463 // add v3.8h, v3.8h, v19.8h
+	FLDPQ 320(R8), (F16, F17)
+	FLDPQ 352(R8), (F18, F19)
 	FMOVS 80(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180497 // sshr v23.8h, v4.8h, #8
+	WORD $0x4f180617 // sshr v23.8h, v16.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
 	WORD $0x4f0787f6 // movi v22.8h, #0xff
 	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854b7 // shl v23.8h, v5.8h, #8
+	WORD $0x4f185637 // shl v23.8h, v17.8h, #8
 	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x6f180697 // ushr v23.8h, v20.8h, #8
-	WORD $0x4f1804b8 // sshr v24.8h, v5.8h, #8
+	WORD $0x4f180638 // sshr v24.8h, v17.8h, #8
 	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
 	WORD $0x4e770ed6 // sqadd v22.8h, v22.8h, v23.8h
-	WORD $0x4e758529 // add v9.8h, v9.8h, v21.8h
-	WORD $0x4e76854a // add v10.8h, v10.8h, v22.8h
-	WORD $0x4f0787f5 // movi v21.8h, #0xff
-	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854d6 // shl v22.8h, v6.8h, #8
-	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
-	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
-	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804d7 // sshr v23.8h, v6.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
-	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
-	WORD $0x4f0787f6 // movi v22.8h, #0xff
-	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854f7 // shl v23.8h, v7.8h, #8
-	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
+	WORD $0x4f0787f7 // movi v23.8h, #0xff
+	WORD $0x4e371e97 // and v23.16b, v20.16b, v23.16b
+	WORD $0x4f185658 // shl v24.8h, v18.8h, #8
+	WORD $0x4f180718 // sshr v24.8h, v24.8h, #8
+	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
+	WORD $0x6f180698 // ushr v24.8h, v20.8h, #8
+	WORD $0x4f180659 // sshr v25.8h, v18.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
+	WORD $0x4e780ef7 // sqadd v23.8h, v23.8h, v24.8h
+	WORD $0x4f0787f8 // movi v24.8h, #0xff
+	WORD $0x4e381e98 // and v24.16b, v20.16b, v24.16b
+	WORD $0x4f185679 // shl v25.8h, v19.8h, #8
+	WORD $0x4f180739 // sshr v25.8h, v25.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
 	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
-	WORD $0x4f1804f7 // sshr v23.8h, v7.8h, #8
-	WORD $0x4e779e94 // mul v20.8h, v20.8h, v23.8h
-	WORD $0x4e740ed4 // sqadd v20.8h, v22.8h, v20.8h
-	WORD $0x4e75856b // add v11.8h, v11.8h, v21.8h
-	WORD $0x4e748508 // add v8.8h, v8.8h, v20.8h
+	WORD $0x4f180679 // sshr v25.8h, v19.8h, #8
+	WORD $0x4e799e94 // mul v20.8h, v20.8h, v25.8h
+	WORD $0x4e740f14 // sqadd v20.8h, v24.8h, v20.8h
+	WORD $0x4e7584a5 // add v5.8h, v5.8h, v21.8h
+	WORD $0x4e7684c6 // add v6.8h, v6.8h, v22.8h
+	WORD $0x4e7784e7 // add v7.8h, v7.8h, v23.8h
+	WORD $0x4e748484 // add v4.8h, v4.8h, v20.8h
 	FMOVS 84(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180497 // sshr v23.8h, v4.8h, #8
+	WORD $0x4f180617 // sshr v23.8h, v16.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
 	WORD $0x4f0787f6 // movi v22.8h, #0xff
 	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854b7 // shl v23.8h, v5.8h, #8
+	WORD $0x4f185637 // shl v23.8h, v17.8h, #8
 	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x6f180697 // ushr v23.8h, v20.8h, #8
-	WORD $0x4f1804b8 // sshr v24.8h, v5.8h, #8
+	WORD $0x4f180638 // sshr v24.8h, v17.8h, #8
 	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
 	WORD $0x4e770ed6 // sqadd v22.8h, v22.8h, v23.8h
-	WORD $0x4e7585ad // add v13.8h, v13.8h, v21.8h
-	WORD $0x4e7685ce // add v14.8h, v14.8h, v22.8h
-	WORD $0x4f0787f5 // movi v21.8h, #0xff
-	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854d6 // shl v22.8h, v6.8h, #8
-	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
-	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
-	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804d7 // sshr v23.8h, v6.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
-	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
-	WORD $0x4f0787f6 // movi v22.8h, #0xff
-	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854f7 // shl v23.8h, v7.8h, #8
-	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
+	WORD $0x4f0787f7 // movi v23.8h, #0xff
+	WORD $0x4e371e97 // and v23.16b, v20.16b, v23.16b
+	WORD $0x4f185658 // shl v24.8h, v18.8h, #8
+	WORD $0x4f180718 // sshr v24.8h, v24.8h, #8
+	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
+	WORD $0x6f180698 // ushr v24.8h, v20.8h, #8
+	WORD $0x4f180659 // sshr v25.8h, v18.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
+	WORD $0x4e780ef7 // sqadd v23.8h, v23.8h, v24.8h
+	WORD $0x4f0787f8 // movi v24.8h, #0xff
+	WORD $0x4e381e98 // and v24.16b, v20.16b, v24.16b
+	WORD $0x4f185679 // shl v25.8h, v19.8h, #8
+	WORD $0x4f180739 // sshr v25.8h, v25.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
 	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
-	WORD $0x4f1804f7 // sshr v23.8h, v7.8h, #8
-	WORD $0x4e779e94 // mul v20.8h, v20.8h, v23.8h
-	WORD $0x4e740ed4 // sqadd v20.8h, v22.8h, v20.8h
-	WORD $0x4e7585ef // add v15.8h, v15.8h, v21.8h
-	WORD $0x4e74858c // add v12.8h, v12.8h, v20.8h
+	WORD $0x4f180679 // sshr v25.8h, v19.8h, #8
+	WORD $0x4e799e94 // mul v20.8h, v20.8h, v25.8h
+	WORD $0x4e740f14 // sqadd v20.8h, v24.8h, v20.8h
+	WORD $0x4e758529 // add v9.8h, v9.8h, v21.8h
+	WORD $0x4e76854a // add v10.8h, v10.8h, v22.8h
+	WORD $0x4e77856b // add v11.8h, v11.8h, v23.8h
+	WORD $0x4e748508 // add v8.8h, v8.8h, v20.8h
 	FMOVS 88(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180497 // sshr v23.8h, v4.8h, #8
+	WORD $0x4f180617 // sshr v23.8h, v16.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
 	WORD $0x4f0787f6 // movi v22.8h, #0xff
 	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854b7 // shl v23.8h, v5.8h, #8
+	WORD $0x4f185637 // shl v23.8h, v17.8h, #8
 	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x6f180697 // ushr v23.8h, v20.8h, #8
-	WORD $0x4f1804b8 // sshr v24.8h, v5.8h, #8
+	WORD $0x4f180638 // sshr v24.8h, v17.8h, #8
 	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
 	WORD $0x4e770ed6 // sqadd v22.8h, v22.8h, v23.8h
-	WORD $0x4e758631 // add v17.8h, v17.8h, v21.8h
-	WORD $0x4e768652 // add v18.8h, v18.8h, v22.8h
-	WORD $0x4f0787f5 // movi v21.8h, #0xff
-	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854d6 // shl v22.8h, v6.8h, #8
-	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
-	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
-	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804d7 // sshr v23.8h, v6.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
-	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
-	WORD $0x4f0787f6 // movi v22.8h, #0xff
-	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854f7 // shl v23.8h, v7.8h, #8
-	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
+	WORD $0x4f0787f7 // movi v23.8h, #0xff
+	WORD $0x4e371e97 // and v23.16b, v20.16b, v23.16b
+	WORD $0x4f185658 // shl v24.8h, v18.8h, #8
+	WORD $0x4f180718 // sshr v24.8h, v24.8h, #8
+	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
+	WORD $0x6f180698 // ushr v24.8h, v20.8h, #8
+	WORD $0x4f180659 // sshr v25.8h, v18.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
+	WORD $0x4e780ef7 // sqadd v23.8h, v23.8h, v24.8h
+	WORD $0x4f0787f8 // movi v24.8h, #0xff
+	WORD $0x4e381e98 // and v24.16b, v20.16b, v24.16b
+	WORD $0x4f185679 // shl v25.8h, v19.8h, #8
+	WORD $0x4f180739 // sshr v25.8h, v25.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
 	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
-	WORD $0x4f1804f7 // sshr v23.8h, v7.8h, #8
-	WORD $0x4e779e94 // mul v20.8h, v20.8h, v23.8h
-	WORD $0x4e740ed4 // sqadd v20.8h, v22.8h, v20.8h
-	WORD $0x4e758673 // add v19.8h, v19.8h, v21.8h
-	WORD $0x4e748610 // add v16.8h, v16.8h, v20.8h
+	WORD $0x4f180679 // sshr v25.8h, v19.8h, #8
+	WORD $0x4e799e94 // mul v20.8h, v20.8h, v25.8h
+	WORD $0x4e740f14 // sqadd v20.8h, v24.8h, v20.8h
+	WORD $0x4e7585ad // add v13.8h, v13.8h, v21.8h
+	WORD $0x4e7685ce // add v14.8h, v14.8h, v22.8h
+	WORD $0x4e7785ef // add v15.8h, v15.8h, v23.8h
+	WORD $0x4e74858c // add v12.8h, v12.8h, v20.8h
 	FMOVS 92(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180484 // sshr v4.8h, v4.8h, #8
-	WORD $0x4e649ec4 // mul v4.8h, v22.8h, v4.8h
-	WORD $0x4e640ea4 // sqadd v4.8h, v21.8h, v4.8h
+	WORD $0x4f180610 // sshr v16.8h, v16.8h, #8
+	WORD $0x4e709ed0 // mul v16.8h, v22.8h, v16.8h
+	WORD $0x4e700eb0 // sqadd v16.8h, v21.8h, v16.8h
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854b6 // shl v22.8h, v5.8h, #8
+	WORD $0x4f185636 // shl v22.8h, v17.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804a5 // sshr v5.8h, v5.8h, #8
-	WORD $0x4e659ec5 // mul v5.8h, v22.8h, v5.8h
-	WORD $0x4e650ea5 // sqadd v5.8h, v21.8h, v5.8h
-	WORD $0x4e648400 // add v0.8h, v0.8h, v4.8h
-	WORD $0x4e658421 // add v1.8h, v1.8h, v5.8h
-	WORD $0x4f0787e4 // movi v4.8h, #0xff
-	WORD $0x4e241e84 // and v4.16b, v20.16b, v4.16b
-	WORD $0x4f1854c5 // shl v5.8h, v6.8h, #8
-	WORD $0x4f1804a5 // sshr v5.8h, v5.8h, #8
-	WORD $0x4e659c84 // mul v4.8h, v4.8h, v5.8h
-	WORD $0x6f180685 // ushr v5.8h, v20.8h, #8
-	WORD $0x4f1804c6 // sshr v6.8h, v6.8h, #8
-	WORD $0x4e669ca5 // mul v5.8h, v5.8h, v6.8h
-	WORD $0x4e650c84 // sqadd v4.8h, v4.8h, v5.8h
-	WORD $0x4f0787e5 // movi v5.8h, #0xff
-	WORD $0x4e251e85 // and v5.16b, v20.16b, v5.16b
-	WORD $0x4f1854e6 // shl v6.8h, v7.8h, #8
-	WORD $0x4f1804c6 // sshr v6.8h, v6.8h, #8
-	WORD $0x4e669ca5 // mul v5.8h, v5.8h, v6.8h
-	WORD $0x6f180686 // ushr v6.8h, v20.8h, #8
-	WORD $0x4f1804e7 // sshr v7.8h, v7.8h, #8
-	WORD $0x4e679cc6 // mul v6.8h, v6.8h, v7.8h
-	WORD $0x4e660ca5 // sqadd v5.8h, v5.8h, v6.8h
-	WORD $0x4e648442 // add v2.8h, v2.8h, v4.8h
-	WORD $0x4e658463 // add v3.8h, v3.8h, v5.8h
-	FLDPQ 384(R8), (F4, F5)
-	FLDPQ 416(R8), (F6, F7)
+	WORD $0x4f180631 // sshr v17.8h, v17.8h, #8
+	WORD $0x4e719ed1 // mul v17.8h, v22.8h, v17.8h
+	WORD $0x4e710eb1 // sqadd v17.8h, v21.8h, v17.8h
+	WORD $0x4f0787f5 // movi v21.8h, #0xff
+	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
+	WORD $0x4f185656 // shl v22.8h, v18.8h, #8
+	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
+	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
+	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
+	WORD $0x4f180652 // sshr v18.8h, v18.8h, #8
+	WORD $0x4e729ed2 // mul v18.8h, v22.8h, v18.8h
+	WORD $0x4e720eb2 // sqadd v18.8h, v21.8h, v18.8h
+	WORD $0x4f0787f5 // movi v21.8h, #0xff
+	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
+	WORD $0x4f185676 // shl v22.8h, v19.8h, #8
+	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
+	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
+	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
+	WORD $0x4f180673 // sshr v19.8h, v19.8h, #8
+	WORD $0x4e739e93 // mul v19.8h, v20.8h, v19.8h
+	WORD $0x4e730eb3 // sqadd v19.8h, v21.8h, v19.8h
+	WORD $0x4e708400 // add v0.8h, v0.8h, v16.8h
+	WORD $0x4e718421 // add v1.8h, v1.8h, v17.8h
+	WORD $0x4e728442 // add v2.8h, v2.8h, v18.8h
+	WORD $0x4e738463 // add v3.8h, v3.8h, v19.8h
+	FLDPQ 384(R8), (F16, F17)
+	FLDPQ 416(R8), (F18, F19)
 	FMOVS 96(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180497 // sshr v23.8h, v4.8h, #8
+	WORD $0x4f180617 // sshr v23.8h, v16.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
 	WORD $0x4f0787f6 // movi v22.8h, #0xff
 	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854b7 // shl v23.8h, v5.8h, #8
+	WORD $0x4f185637 // shl v23.8h, v17.8h, #8
 	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x6f180697 // ushr v23.8h, v20.8h, #8
-	WORD $0x4f1804b8 // sshr v24.8h, v5.8h, #8
+	WORD $0x4f180638 // sshr v24.8h, v17.8h, #8
 	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
 	WORD $0x4e770ed6 // sqadd v22.8h, v22.8h, v23.8h
-	WORD $0x4e758529 // add v9.8h, v9.8h, v21.8h
-	WORD $0x4e76854a // add v10.8h, v10.8h, v22.8h
-	WORD $0x4f0787f5 // movi v21.8h, #0xff
-	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854d6 // shl v22.8h, v6.8h, #8
-	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
-	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
-	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804d7 // sshr v23.8h, v6.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
-	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
-	WORD $0x4f0787f6 // movi v22.8h, #0xff
-	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854f7 // shl v23.8h, v7.8h, #8
-	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
+	WORD $0x4f0787f7 // movi v23.8h, #0xff
+	WORD $0x4e371e97 // and v23.16b, v20.16b, v23.16b
+	WORD $0x4f185658 // shl v24.8h, v18.8h, #8
+	WORD $0x4f180718 // sshr v24.8h, v24.8h, #8
+	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
+	WORD $0x6f180698 // ushr v24.8h, v20.8h, #8
+	WORD $0x4f180659 // sshr v25.8h, v18.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
+	WORD $0x4e780ef7 // sqadd v23.8h, v23.8h, v24.8h
+	WORD $0x4f0787f8 // movi v24.8h, #0xff
+	WORD $0x4e381e98 // and v24.16b, v20.16b, v24.16b
+	WORD $0x4f185679 // shl v25.8h, v19.8h, #8
+	WORD $0x4f180739 // sshr v25.8h, v25.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
 	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
-	WORD $0x4f1804f7 // sshr v23.8h, v7.8h, #8
-	WORD $0x4e779e94 // mul v20.8h, v20.8h, v23.8h
-	WORD $0x4e740ed4 // sqadd v20.8h, v22.8h, v20.8h
-	WORD $0x4e75856b // add v11.8h, v11.8h, v21.8h
-	WORD $0x4e748508 // add v8.8h, v8.8h, v20.8h
+	WORD $0x4f180679 // sshr v25.8h, v19.8h, #8
+	WORD $0x4e799e94 // mul v20.8h, v20.8h, v25.8h
+	WORD $0x4e740f14 // sqadd v20.8h, v24.8h, v20.8h
+	WORD $0x4e7584a5 // add v5.8h, v5.8h, v21.8h
+	WORD $0x4e7684c6 // add v6.8h, v6.8h, v22.8h
+	WORD $0x4e7784e7 // add v7.8h, v7.8h, v23.8h
+	WORD $0x4e748484 // add v4.8h, v4.8h, v20.8h
 	FMOVS 100(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180497 // sshr v23.8h, v4.8h, #8
+	WORD $0x4f180617 // sshr v23.8h, v16.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
 	WORD $0x4f0787f6 // movi v22.8h, #0xff
 	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854b7 // shl v23.8h, v5.8h, #8
+	WORD $0x4f185637 // shl v23.8h, v17.8h, #8
 	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x6f180697 // ushr v23.8h, v20.8h, #8
-	WORD $0x4f1804b8 // sshr v24.8h, v5.8h, #8
+	WORD $0x4f180638 // sshr v24.8h, v17.8h, #8
 	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
 	WORD $0x4e770ed6 // sqadd v22.8h, v22.8h, v23.8h
-	WORD $0x4e7585ad // add v13.8h, v13.8h, v21.8h
-	WORD $0x4e7685ce // add v14.8h, v14.8h, v22.8h
-	WORD $0x4f0787f5 // movi v21.8h, #0xff
-	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854d6 // shl v22.8h, v6.8h, #8
-	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
-	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
-	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804d7 // sshr v23.8h, v6.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
-	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
-	WORD $0x4f0787f6 // movi v22.8h, #0xff
-	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854f7 // shl v23.8h, v7.8h, #8
-	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
+	WORD $0x4f0787f7 // movi v23.8h, #0xff
+	WORD $0x4e371e97 // and v23.16b, v20.16b, v23.16b
+	WORD $0x4f185658 // shl v24.8h, v18.8h, #8
+	WORD $0x4f180718 // sshr v24.8h, v24.8h, #8
+	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
+	WORD $0x6f180698 // ushr v24.8h, v20.8h, #8
+	WORD $0x4f180659 // sshr v25.8h, v18.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
+	WORD $0x4e780ef7 // sqadd v23.8h, v23.8h, v24.8h
+	WORD $0x4f0787f8 // movi v24.8h, #0xff
+	WORD $0x4e381e98 // and v24.16b, v20.16b, v24.16b
+	WORD $0x4f185679 // shl v25.8h, v19.8h, #8
+	WORD $0x4f180739 // sshr v25.8h, v25.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
 	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
-	WORD $0x4f1804f7 // sshr v23.8h, v7.8h, #8
-	WORD $0x4e779e94 // mul v20.8h, v20.8h, v23.8h
-	WORD $0x4e740ed4 // sqadd v20.8h, v22.8h, v20.8h
-	WORD $0x4e7585ef // add v15.8h, v15.8h, v21.8h
-	WORD $0x4e74858c // add v12.8h, v12.8h, v20.8h
+	WORD $0x4f180679 // sshr v25.8h, v19.8h, #8
+	WORD $0x4e799e94 // mul v20.8h, v20.8h, v25.8h
+	WORD $0x4e740f14 // sqadd v20.8h, v24.8h, v20.8h
+	WORD $0x4e758529 // add v9.8h, v9.8h, v21.8h
+	WORD $0x4e76854a // add v10.8h, v10.8h, v22.8h
+	WORD $0x4e77856b // add v11.8h, v11.8h, v23.8h
+	WORD $0x4e748508 // add v8.8h, v8.8h, v20.8h
 	FMOVS 104(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180497 // sshr v23.8h, v4.8h, #8
+	WORD $0x4f180617 // sshr v23.8h, v16.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
 	WORD $0x4f0787f6 // movi v22.8h, #0xff
 	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854b7 // shl v23.8h, v5.8h, #8
+	WORD $0x4f185637 // shl v23.8h, v17.8h, #8
 	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x6f180697 // ushr v23.8h, v20.8h, #8
-	WORD $0x4f1804b8 // sshr v24.8h, v5.8h, #8
+	WORD $0x4f180638 // sshr v24.8h, v17.8h, #8
 	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
 	WORD $0x4e770ed6 // sqadd v22.8h, v22.8h, v23.8h
-	WORD $0x4e758631 // add v17.8h, v17.8h, v21.8h
-	WORD $0x4e768652 // add v18.8h, v18.8h, v22.8h
-	WORD $0x4f0787f5 // movi v21.8h, #0xff
-	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854d6 // shl v22.8h, v6.8h, #8
-	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
-	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
-	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804d7 // sshr v23.8h, v6.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
-	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
-	WORD $0x4f0787f6 // movi v22.8h, #0xff
-	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854f7 // shl v23.8h, v7.8h, #8
-	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
+	WORD $0x4f0787f7 // movi v23.8h, #0xff
+	WORD $0x4e371e97 // and v23.16b, v20.16b, v23.16b
+	WORD $0x4f185658 // shl v24.8h, v18.8h, #8
+	WORD $0x4f180718 // sshr v24.8h, v24.8h, #8
+	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
+	WORD $0x6f180698 // ushr v24.8h, v20.8h, #8
+	WORD $0x4f180659 // sshr v25.8h, v18.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
+	WORD $0x4e780ef7 // sqadd v23.8h, v23.8h, v24.8h
+	WORD $0x4f0787f8 // movi v24.8h, #0xff
+	WORD $0x4e381e98 // and v24.16b, v20.16b, v24.16b
+	WORD $0x4f185679 // shl v25.8h, v19.8h, #8
+	WORD $0x4f180739 // sshr v25.8h, v25.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
 	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
-	WORD $0x4f1804f7 // sshr v23.8h, v7.8h, #8
-	WORD $0x4e779e94 // mul v20.8h, v20.8h, v23.8h
-	WORD $0x4e740ed4 // sqadd v20.8h, v22.8h, v20.8h
-	WORD $0x4e758673 // add v19.8h, v19.8h, v21.8h
-	WORD $0x4e748610 // add v16.8h, v16.8h, v20.8h
+	WORD $0x4f180679 // sshr v25.8h, v19.8h, #8
+	WORD $0x4e799e94 // mul v20.8h, v20.8h, v25.8h
+	WORD $0x4e740f14 // sqadd v20.8h, v24.8h, v20.8h
+	WORD $0x4e7585ad // add v13.8h, v13.8h, v21.8h
+	WORD $0x4e7685ce // add v14.8h, v14.8h, v22.8h
+	WORD $0x4e7785ef // add v15.8h, v15.8h, v23.8h
+	WORD $0x4e74858c // add v12.8h, v12.8h, v20.8h
 	FMOVS 108(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180484 // sshr v4.8h, v4.8h, #8
-	WORD $0x4e649ec4 // mul v4.8h, v22.8h, v4.8h
-	WORD $0x4e640ea4 // sqadd v4.8h, v21.8h, v4.8h
+	WORD $0x4f180610 // sshr v16.8h, v16.8h, #8
+	WORD $0x4e709ed0 // mul v16.8h, v22.8h, v16.8h
+	WORD $0x4e700eb0 // sqadd v16.8h, v21.8h, v16.8h
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854b6 // shl v22.8h, v5.8h, #8
+	WORD $0x4f185636 // shl v22.8h, v17.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804a5 // sshr v5.8h, v5.8h, #8
-	WORD $0x4e659ec5 // mul v5.8h, v22.8h, v5.8h
-	WORD $0x4e650ea5 // sqadd v5.8h, v21.8h, v5.8h
-	WORD $0x4e648400 // add v0.8h, v0.8h, v4.8h
-	WORD $0x4e658421 // add v1.8h, v1.8h, v5.8h
-	WORD $0x4f0787e4 // movi v4.8h, #0xff
-	WORD $0x4e241e84 // and v4.16b, v20.16b, v4.16b
-	WORD $0x4f1854c5 // shl v5.8h, v6.8h, #8
-	WORD $0x4f1804a5 // sshr v5.8h, v5.8h, #8
-	WORD $0x4e659c84 // mul v4.8h, v4.8h, v5.8h
-	WORD $0x6f180685 // ushr v5.8h, v20.8h, #8
-	WORD $0x4f1804c6 // sshr v6.8h, v6.8h, #8
-	WORD $0x4e669ca5 // mul v5.8h, v5.8h, v6.8h
-	WORD $0x4e650c84 // sqadd v4.8h, v4.8h, v5.8h
-	WORD $0x4f0787e5 // movi v5.8h, #0xff
-	WORD $0x4e251e85 // and v5.16b, v20.16b, v5.16b
-	WORD $0x4f1854e6 // shl v6.8h, v7.8h, #8
-	WORD $0x4f1804c6 // sshr v6.8h, v6.8h, #8
-	WORD $0x4e669ca5 // mul v5.8h, v5.8h, v6.8h
-	WORD $0x6f180686 // ushr v6.8h, v20.8h, #8
-	WORD $0x4f1804e7 // sshr v7.8h, v7.8h, #8
-	WORD $0x4e679cc6 // mul v6.8h, v6.8h, v7.8h
-	WORD $0x4e660ca5 // sqadd v5.8h, v5.8h, v6.8h
-	WORD $0x4e648442 // add v2.8h, v2.8h, v4.8h
-	WORD $0x4e658463 // add v3.8h, v3.8h, v5.8h
-	FLDPQ 448(R8), (F4, F5)
-	FLDPQ 480(R8), (F6, F7)
+	WORD $0x4f180631 // sshr v17.8h, v17.8h, #8
+	WORD $0x4e719ed1 // mul v17.8h, v22.8h, v17.8h
+	WORD $0x4e710eb1 // sqadd v17.8h, v21.8h, v17.8h
+	WORD $0x4f0787f5 // movi v21.8h, #0xff
+	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
+	WORD $0x4f185656 // shl v22.8h, v18.8h, #8
+	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
+	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
+	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
+	WORD $0x4f180652 // sshr v18.8h, v18.8h, #8
+	WORD $0x4e729ed2 // mul v18.8h, v22.8h, v18.8h
+	WORD $0x4e720eb2 // sqadd v18.8h, v21.8h, v18.8h
+	WORD $0x4f0787f5 // movi v21.8h, #0xff
+	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
+	WORD $0x4f185676 // shl v22.8h, v19.8h, #8
+	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
+	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
+	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
+	WORD $0x4f180673 // sshr v19.8h, v19.8h, #8
+	WORD $0x4e739e93 // mul v19.8h, v20.8h, v19.8h
+	WORD $0x4e730eb3 // sqadd v19.8h, v21.8h, v19.8h
+	WORD $0x4e708400 // add v0.8h, v0.8h, v16.8h
+	WORD $0x4e718421 // add v1.8h, v1.8h, v17.8h
+	WORD $0x4e728442 // add v2.8h, v2.8h, v18.8h
+	WORD $0x4e738463 // add v3.8h, v3.8h, v19.8h
+	FLDPQ 448(R8), (F16, F17)
+	FLDPQ 480(R8), (F18, F19)
 	FMOVS 112(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180497 // sshr v23.8h, v4.8h, #8
+	WORD $0x4f180617 // sshr v23.8h, v16.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
 	WORD $0x4f0787f6 // movi v22.8h, #0xff
 	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854b7 // shl v23.8h, v5.8h, #8
+	WORD $0x4f185637 // shl v23.8h, v17.8h, #8
 	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x6f180697 // ushr v23.8h, v20.8h, #8
-	WORD $0x4f1804b8 // sshr v24.8h, v5.8h, #8
+	WORD $0x4f180638 // sshr v24.8h, v17.8h, #8
 	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
 	WORD $0x4e770ed6 // sqadd v22.8h, v22.8h, v23.8h
-	WORD $0x4e758529 // add v9.8h, v9.8h, v21.8h
-	WORD $0x4e76854a // add v10.8h, v10.8h, v22.8h
-	WORD $0x4f0787f5 // movi v21.8h, #0xff
-	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854d6 // shl v22.8h, v6.8h, #8
-	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
-	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
-	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804d7 // sshr v23.8h, v6.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
-	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
-	WORD $0x4f0787f6 // movi v22.8h, #0xff
-	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854f7 // shl v23.8h, v7.8h, #8
-	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
+	WORD $0x4f0787f7 // movi v23.8h, #0xff
+	WORD $0x4e371e97 // and v23.16b, v20.16b, v23.16b
+	WORD $0x4f185658 // shl v24.8h, v18.8h, #8
+	WORD $0x4f180718 // sshr v24.8h, v24.8h, #8
+	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
+	WORD $0x6f180698 // ushr v24.8h, v20.8h, #8
+	WORD $0x4f180659 // sshr v25.8h, v18.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
+	WORD $0x4e780ef7 // sqadd v23.8h, v23.8h, v24.8h
+	WORD $0x4f0787f8 // movi v24.8h, #0xff
+	WORD $0x4e381e98 // and v24.16b, v20.16b, v24.16b
+	WORD $0x4f185679 // shl v25.8h, v19.8h, #8
+	WORD $0x4f180739 // sshr v25.8h, v25.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
 	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
-	WORD $0x4f1804f7 // sshr v23.8h, v7.8h, #8
-	WORD $0x4e779e94 // mul v20.8h, v20.8h, v23.8h
-	WORD $0x4e740ed4 // sqadd v20.8h, v22.8h, v20.8h
-	WORD $0x4e75856b // add v11.8h, v11.8h, v21.8h
-	WORD $0x4e748508 // add v8.8h, v8.8h, v20.8h
+	WORD $0x4f180679 // sshr v25.8h, v19.8h, #8
+	WORD $0x4e799e94 // mul v20.8h, v20.8h, v25.8h
+	WORD $0x4e740f14 // sqadd v20.8h, v24.8h, v20.8h
+	WORD $0x4e7584a5 // add v5.8h, v5.8h, v21.8h
+	WORD $0x4e7684c6 // add v6.8h, v6.8h, v22.8h
+	WORD $0x4e7784e7 // add v7.8h, v7.8h, v23.8h
+	WORD $0x4e748484 // add v4.8h, v4.8h, v20.8h
 	FMOVS 116(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180497 // sshr v23.8h, v4.8h, #8
+	WORD $0x4f180617 // sshr v23.8h, v16.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
 	WORD $0x4f0787f6 // movi v22.8h, #0xff
 	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854b7 // shl v23.8h, v5.8h, #8
+	WORD $0x4f185637 // shl v23.8h, v17.8h, #8
 	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x6f180697 // ushr v23.8h, v20.8h, #8
-	WORD $0x4f1804b8 // sshr v24.8h, v5.8h, #8
+	WORD $0x4f180638 // sshr v24.8h, v17.8h, #8
 	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
 	WORD $0x4e770ed6 // sqadd v22.8h, v22.8h, v23.8h
-	WORD $0x4e7585ad // add v13.8h, v13.8h, v21.8h
-	WORD $0x4e7685ce // add v14.8h, v14.8h, v22.8h
-	WORD $0x4f0787f5 // movi v21.8h, #0xff
-	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854d6 // shl v22.8h, v6.8h, #8
-	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
-	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
-	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804d7 // sshr v23.8h, v6.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
-	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
-	WORD $0x4f0787f6 // movi v22.8h, #0xff
-	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854f7 // shl v23.8h, v7.8h, #8
-	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
+	WORD $0x4f0787f7 // movi v23.8h, #0xff
+	WORD $0x4e371e97 // and v23.16b, v20.16b, v23.16b
+	WORD $0x4f185658 // shl v24.8h, v18.8h, #8
+	WORD $0x4f180718 // sshr v24.8h, v24.8h, #8
+	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
+	WORD $0x6f180698 // ushr v24.8h, v20.8h, #8
+	WORD $0x4f180659 // sshr v25.8h, v18.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
+	WORD $0x4e780ef7 // sqadd v23.8h, v23.8h, v24.8h
+	WORD $0x4f0787f8 // movi v24.8h, #0xff
+	WORD $0x4e381e98 // and v24.16b, v20.16b, v24.16b
+	WORD $0x4f185679 // shl v25.8h, v19.8h, #8
+	WORD $0x4f180739 // sshr v25.8h, v25.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
 	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
-	WORD $0x4f1804f7 // sshr v23.8h, v7.8h, #8
-	WORD $0x4e779e94 // mul v20.8h, v20.8h, v23.8h
-	WORD $0x4e740ed4 // sqadd v20.8h, v22.8h, v20.8h
-	WORD $0x4e7585ef // add v15.8h, v15.8h, v21.8h
-	WORD $0x4e74858c // add v12.8h, v12.8h, v20.8h
+	WORD $0x4f180679 // sshr v25.8h, v19.8h, #8
+	WORD $0x4e799e94 // mul v20.8h, v20.8h, v25.8h
+	WORD $0x4e740f14 // sqadd v20.8h, v24.8h, v20.8h
+	WORD $0x4e758529 // add v9.8h, v9.8h, v21.8h
+	WORD $0x4e76854a // add v10.8h, v10.8h, v22.8h
+	WORD $0x4e77856b // add v11.8h, v11.8h, v23.8h
+	WORD $0x4e748508 // add v8.8h, v8.8h, v20.8h
 	FMOVS 120(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180497 // sshr v23.8h, v4.8h, #8
+	WORD $0x4f180617 // sshr v23.8h, v16.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
 	WORD $0x4f0787f6 // movi v22.8h, #0xff
 	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854b7 // shl v23.8h, v5.8h, #8
+	WORD $0x4f185637 // shl v23.8h, v17.8h, #8
 	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
 	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
 	WORD $0x6f180697 // ushr v23.8h, v20.8h, #8
-	WORD $0x4f1804b8 // sshr v24.8h, v5.8h, #8
+	WORD $0x4f180638 // sshr v24.8h, v17.8h, #8
 	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
 	WORD $0x4e770ed6 // sqadd v22.8h, v22.8h, v23.8h
-	WORD $0x4e758631 // add v17.8h, v17.8h, v21.8h
-	WORD $0x4e768652 // add v18.8h, v18.8h, v22.8h
-	WORD $0x4f0787f5 // movi v21.8h, #0xff
-	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854d6 // shl v22.8h, v6.8h, #8
-	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
-	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
-	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804d7 // sshr v23.8h, v6.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
-	WORD $0x4e760eb5 // sqadd v21.8h, v21.8h, v22.8h
-	WORD $0x4f0787f6 // movi v22.8h, #0xff
-	WORD $0x4e361e96 // and v22.16b, v20.16b, v22.16b
-	WORD $0x4f1854f7 // shl v23.8h, v7.8h, #8
-	WORD $0x4f1806f7 // sshr v23.8h, v23.8h, #8
-	WORD $0x4e779ed6 // mul v22.8h, v22.8h, v23.8h
+	WORD $0x4f0787f7 // movi v23.8h, #0xff
+	WORD $0x4e371e97 // and v23.16b, v20.16b, v23.16b
+	WORD $0x4f185658 // shl v24.8h, v18.8h, #8
+	WORD $0x4f180718 // sshr v24.8h, v24.8h, #8
+	WORD $0x4e789ef7 // mul v23.8h, v23.8h, v24.8h
+	WORD $0x6f180698 // ushr v24.8h, v20.8h, #8
+	WORD $0x4f180659 // sshr v25.8h, v18.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
+	WORD $0x4e780ef7 // sqadd v23.8h, v23.8h, v24.8h
+	WORD $0x4f0787f8 // movi v24.8h, #0xff
+	WORD $0x4e381e98 // and v24.16b, v20.16b, v24.16b
+	WORD $0x4f185679 // shl v25.8h, v19.8h, #8
+	WORD $0x4f180739 // sshr v25.8h, v25.8h, #8
+	WORD $0x4e799f18 // mul v24.8h, v24.8h, v25.8h
 	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
-	WORD $0x4f1804f7 // sshr v23.8h, v7.8h, #8
-	WORD $0x4e779e94 // mul v20.8h, v20.8h, v23.8h
-	WORD $0x4e740ed4 // sqadd v20.8h, v22.8h, v20.8h
-	WORD $0x4e758673 // add v19.8h, v19.8h, v21.8h
-	WORD $0x4e748610 // add v16.8h, v16.8h, v20.8h
+	WORD $0x4f180679 // sshr v25.8h, v19.8h, #8
+	WORD $0x4e799e94 // mul v20.8h, v20.8h, v25.8h
+	WORD $0x4e740f14 // sqadd v20.8h, v24.8h, v20.8h
+	WORD $0x4e7585ad // add v13.8h, v13.8h, v21.8h
+	WORD $0x4e7685ce // add v14.8h, v14.8h, v22.8h
+	WORD $0x4e7785ef // add v15.8h, v15.8h, v23.8h
+	WORD $0x4e74858c // add v12.8h, v12.8h, v20.8h
 	FMOVS 124(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f185496 // shl v22.8h, v4.8h, #8
+	WORD $0x4f185616 // shl v22.8h, v16.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f180484 // sshr v4.8h, v4.8h, #8
-	WORD $0x4e649ec4 // mul v4.8h, v22.8h, v4.8h
-	WORD $0x4e640ea4 // sqadd v4.8h, v21.8h, v4.8h
+	WORD $0x4f180610 // sshr v16.8h, v16.8h, #8
+	WORD $0x4e709ed0 // mul v16.8h, v22.8h, v16.8h
+	WORD $0x4e700eb0 // sqadd v16.8h, v21.8h, v16.8h
 	WORD $0x4f0787f5 // movi v21.8h, #0xff
 	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
-	WORD $0x4f1854b6 // shl v22.8h, v5.8h, #8
+	WORD $0x4f185636 // shl v22.8h, v17.8h, #8
 	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
 	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
 	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
-	WORD $0x4f1804a5 // sshr v5.8h, v5.8h, #8
-	WORD $0x4e659ec5 // mul v5.8h, v22.8h, v5.8h
-	WORD $0x4e650ea5 // sqadd v5.8h, v21.8h, v5.8h
-	WORD $0x4e648400 // add v0.8h, v0.8h, v4.8h
-	WORD $0x4e658421 // add v1.8h, v1.8h, v5.8h
-	WORD $0x4f0787e4 // movi v4.8h, #0xff
-	WORD $0x4e241e84 // and v4.16b, v20.16b, v4.16b
-	WORD $0x4f1854c5 // shl v5.8h, v6.8h, #8
-	WORD $0x4f1804a5 // sshr v5.8h, v5.8h, #8
-	WORD $0x4e659c84 // mul v4.8h, v4.8h, v5.8h
-	WORD $0x6f180685 // ushr v5.8h, v20.8h, #8
-	WORD $0x4f1804c6 // sshr v6.8h, v6.8h, #8
-	WORD $0x4e669ca5 // mul v5.8h, v5.8h, v6.8h
-	WORD $0x4e650c84 // sqadd v4.8h, v4.8h, v5.8h
-	WORD $0x4f0787e5 // movi v5.8h, #0xff
-	WORD $0x4e251e85 // and v5.16b, v20.16b, v5.16b
-	WORD $0x4f1854e6 // shl v6.8h, v7.8h, #8
-	WORD $0x4f1804c6 // sshr v6.8h, v6.8h, #8
-	WORD $0x4e669ca5 // mul v5.8h, v5.8h, v6.8h
-	WORD $0x6f180686 // ushr v6.8h, v20.8h, #8
-	WORD $0x4f1804e7 // sshr v7.8h, v7.8h, #8
-	WORD $0x4e679cc6 // mul v6.8h, v6.8h, v7.8h
-	WORD $0x4e660ca5 // sqadd v5.8h, v5.8h, v6.8h
-	WORD $0x4e648442 // add v2.8h, v2.8h, v4.8h
-	WORD $0x4e658463 // add v3.8h, v3.8h, v5.8h
-	FLDPQ 640(R8), (F4, F5)
-	FLDPQ 672(R8), (F6, F7)
+	WORD $0x4f180631 // sshr v17.8h, v17.8h, #8
+	WORD $0x4e719ed1 // mul v17.8h, v22.8h, v17.8h
+	WORD $0x4e710eb1 // sqadd v17.8h, v21.8h, v17.8h
+	WORD $0x4f0787f5 // movi v21.8h, #0xff
+	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
+	WORD $0x4f185656 // shl v22.8h, v18.8h, #8
+	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
+	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
+	WORD $0x6f180696 // ushr v22.8h, v20.8h, #8
+	WORD $0x4f180652 // sshr v18.8h, v18.8h, #8
+	WORD $0x4e729ed2 // mul v18.8h, v22.8h, v18.8h
+	WORD $0x4e720eb2 // sqadd v18.8h, v21.8h, v18.8h
+	WORD $0x4f0787f5 // movi v21.8h, #0xff
+	WORD $0x4e351e95 // and v21.16b, v20.16b, v21.16b
+	WORD $0x4f185676 // shl v22.8h, v19.8h, #8
+	WORD $0x4f1806d6 // sshr v22.8h, v22.8h, #8
+	WORD $0x4e769eb5 // mul v21.8h, v21.8h, v22.8h
+	WORD $0x6f180694 // ushr v20.8h, v20.8h, #8
+	WORD $0x4f180673 // sshr v19.8h, v19.8h, #8
+	WORD $0x4e739e93 // mul v19.8h, v20.8h, v19.8h
+	WORD $0x4e730eb3 // sqadd v19.8h, v21.8h, v19.8h
+	WORD $0x4e708400 // add v0.8h, v0.8h, v16.8h
+	WORD $0x4e718421 // add v1.8h, v1.8h, v17.8h
+	WORD $0x4e728442 // add v2.8h, v2.8h, v18.8h
+	WORD $0x4e738463 // add v3.8h, v3.8h, v19.8h
+	FLDPQ 640(R8), (F16, F17)
+	FLDPQ 672(R8), (F18, F19)
 	FMOVS 128(R0), F20
 	WORD $0x4e040694 // dup v20.4s, v20.s[0]
-	WORD $0x0e74c135 // smull v21.4s, v9.4h, v20.4h
-	WORD $0x4e74c129 // smull2 v9.4s, v9.8h, v20.8h
-	WORD $0x4ea9bea9 // addp v9.4s, v21.4s, v9.4s
-	WORD $0x0e74c155 // smull v21.4s, v10.4h, v20.4h
-	WORD $0x4e74c14a // smull2 v10.4s, v10.8h, v20.8h
-	WORD $0x4eaabeaa // addp v10.4s, v21.4s, v10.4s
-	WORD $0x0e74c175 // smull v21.4s, v11.4h, v20.4h
-	WORD $0x4e74c16b // smull2 v11.4s, v11.8h, v20.8h
-	WORD $0x4eabbeab // addp v11.4s, v21.4s, v11.4s
-	WORD $0x0e74c115 // smull v21.4s, v8.4h, v20.4h
-	WORD $0x4e74c108 // smull2 v8.4s, v8.8h, v20.8h
-	WORD $0x4ea8bea8 // addp v8.4s, v21.4s, v8.4s
-	WORD $0x4e21d929 // scvtf v9.4s, v9.4s
-	WORD $0x4e21d94a // scvtf v10.4s, v10.4s
-	WORD $0x4e21d96b // scvtf v11.4s, v11.4s
-	WORD $0x4e21d908 // scvtf v8.4s, v8.4s
+	WORD $0x0e74c0b5 // smull v21.4s, v5.4h, v20.4h
+	WORD $0x4e74c0a5 // smull2 v5.4s, v5.8h, v20.8h
+	WORD $0x4ea5bea5 // addp v5.4s, v21.4s, v5.4s
+	WORD $0x0e74c0d5 // smull v21.4s, v6.4h, v20.4h
+	WORD $0x4e74c0c6 // smull2 v6.4s, v6.8h, v20.8h
+	WORD $0x4ea6bea6 // addp v6.4s, v21.4s, v6.4s
+	WORD $0x0e74c0f5 // smull v21.4s, v7.4h, v20.4h
+	WORD $0x4e74c0e7 // smull2 v7.4s, v7.8h, v20.8h
+	WORD $0x4ea7bea7 // addp v7.4s, v21.4s, v7.4s
+	WORD $0x0e74c095 // smull v21.4s, v4.4h, v20.4h
+	WORD $0x4e74c084 // smull2 v4.4s, v4.8h, v20.8h
+	WORD $0x4ea4bea4 // addp v4.4s, v21.4s, v4.4s
+	WORD $0x4e21d8a5 // scvtf v5.4s, v5.4s
+	WORD $0x4e21d8c6 // scvtf v6.4s, v6.4s
+	WORD $0x4e21d8e7 // scvtf v7.4s, v7.4s
+	WORD $0x4e21d884 // scvtf v4.4s, v4.4s
 	FLDPQ 0(R7), (F20, F21)
-	WORD $0x4e29cc94 // fmla v20.4s, v4.4s, v9.4s
-	WORD $0x4e2accb5 // fmla v21.4s, v5.4s, v10.4s
-	FLDPQ 32(R7), (F9, F10)
-	WORD $0x4e2bccc9 // fmla v9.4s, v6.4s, v11.4s
-	WORD $0x4e28ccea // fmla v10.4s, v7.4s, v8.4s
+	WORD $0x4e25ce14 // fmla v20.4s, v16.4s, v5.4s
+	WORD $0x4e26ce35 // fmla v21.4s, v17.4s, v6.4s
+	FLDPQ 32(R7), (F5, F6)
+	WORD $0x4e27ce45 // fmla v5.4s, v18.4s, v7.4s
+	WORD $0x4e24ce66 // fmla v6.4s, v19.4s, v4.4s
 	FSTPQ (F20, F21), 0(R7)
-	FSTPQ (F9, F10), 32(R7)
-	FMOVS 132(R0), F8
-	WORD $0x4e040508 // dup v8.4s, v8.s[0]
-	WORD $0x0e68c1a9 // smull v9.4s, v13.4h, v8.4h
-	WORD $0x4e68c1aa // smull2 v10.4s, v13.8h, v8.8h
-	WORD $0x4eaabd29 // addp v9.4s, v9.4s, v10.4s
-	WORD $0x0e68c1ca // smull v10.4s, v14.4h, v8.4h
-	WORD $0x4e68c1cb // smull2 v11.4s, v14.8h, v8.8h
-	WORD $0x4eabbd4a // addp v10.4s, v10.4s, v11.4s
-	WORD $0x0e68c1eb // smull v11.4s, v15.4h, v8.4h
-	WORD $0x4e68c1ed // smull2 v13.4s, v15.8h, v8.8h
-	WORD $0x4eadbd6b // addp v11.4s, v11.4s, v13.4s
-	WORD $0x0e68c18d // smull v13.4s, v12.4h, v8.4h
-	WORD $0x4e68c188 // smull2 v8.4s, v12.8h, v8.8h
-	WORD $0x4ea8bda8 // addp v8.4s, v13.4s, v8.4s
-	WORD $0x4e21d929 // scvtf v9.4s, v9.4s
-	WORD $0x4e21d94a // scvtf v10.4s, v10.4s
-	WORD $0x4e21d96b // scvtf v11.4s, v11.4s
-	WORD $0x4e21d908 // scvtf v8.4s, v8.4s
-	FLDPQ 64(R7), (F12, F13)
-	WORD $0x4e29cc8c // fmla v12.4s, v4.4s, v9.4s
-	WORD $0x4e2accad // fmla v13.4s, v5.4s, v10.4s
-	FLDPQ 96(R7), (F9, F10)
-	WORD $0x4e2bccc9 // fmla v9.4s, v6.4s, v11.4s
-	WORD $0x4e28ccea // fmla v10.4s, v7.4s, v8.4s
-	FSTPQ (F12, F13), 64(R7)
-	FSTPQ (F9, F10), 96(R7)
-	FMOVS 136(R0), F8
-	WORD $0x4e040508 // dup v8.4s, v8.s[0]
-	WORD $0x0e68c229 // smull v9.4s, v17.4h, v8.4h
-	WORD $0x4e68c22a // smull2 v10.4s, v17.8h, v8.8h
-	WORD $0x4eaabd29 // addp v9.4s, v9.4s, v10.4s
-	WORD $0x0e68c24a // smull v10.4s, v18.4h, v8.4h
-	WORD $0x4e68c24b // smull2 v11.4s, v18.8h, v8.8h
-	WORD $0x4eabbd4a // addp v10.4s, v10.4s, v11.4s
-	WORD $0x0e68c26b // smull v11.4s, v19.4h, v8.4h
-	WORD $0x4e68c26c // smull2 v12.4s, v19.8h, v8.8h
-	WORD $0x4eacbd6b // addp v11.4s, v11.4s, v12.4s
-	WORD $0x0e68c20c // smull v12.4s, v16.4h, v8.4h
-	WORD $0x4e68c208 // smull2 v8.4s, v16.8h, v8.8h
-	WORD $0x4ea8bd88 // addp v8.4s, v12.4s, v8.4s
-	WORD $0x4e21d929 // scvtf v9.4s, v9.4s
-	WORD $0x4e21d94a // scvtf v10.4s, v10.4s
-	WORD $0x4e21d96b // scvtf v11.4s, v11.4s
-	WORD $0x4e21d908 // scvtf v8.4s, v8.4s
-	FLDPQ 128(R7), (F12, F13)
-	WORD $0x4e29cc8c // fmla v12.4s, v4.4s, v9.4s
-	WORD $0x4e2accad // fmla v13.4s, v5.4s, v10.4s
-	FLDPQ 160(R7), (F9, F10)
-	WORD $0x4e2bccc9 // fmla v9.4s, v6.4s, v11.4s
-	WORD $0x4e28ccea // fmla v10.4s, v7.4s, v8.4s
-	FSTPQ (F12, F13), 128(R7)
-	FSTPQ (F9, F10), 160(R7)
-	FMOVS 140(R0), F8
-	WORD $0x4e040508 // dup v8.4s, v8.s[0]
-	WORD $0x0e68c009 // smull v9.4s, v0.4h, v8.4h
-	WORD $0x4e68c000 // smull2 v0.4s, v0.8h, v8.8h
-	WORD $0x4ea0bd20 // addp v0.4s, v9.4s, v0.4s
-	WORD $0x0e68c029 // smull v9.4s, v1.4h, v8.4h
-	WORD $0x4e68c021 // smull2 v1.4s, v1.8h, v8.8h
-	WORD $0x4ea1bd21 // addp v1.4s, v9.4s, v1.4s
-	WORD $0x0e68c049 // smull v9.4s, v2.4h, v8.4h
-	WORD $0x4e68c042 // smull2 v2.4s, v2.8h, v8.8h
-	WORD $0x4ea2bd22 // addp v2.4s, v9.4s, v2.4s
-	WORD $0x0e68c069 // smull v9.4s, v3.4h, v8.4h
-	WORD $0x4e68c063 // smull2 v3.4s, v3.8h, v8.8h
-	WORD $0x4ea3bd23 // addp v3.4s, v9.4s, v3.4s
+	FSTPQ (F5, F6), 32(R7)
+	FMOVS 132(R0), F4
+	WORD $0x4e040484 // dup v4.4s, v4.s[0]
+	WORD $0x0e64c125 // smull v5.4s, v9.4h, v4.4h
+	WORD $0x4e64c126 // smull2 v6.4s, v9.8h, v4.8h
+	WORD $0x4ea6bca5 // addp v5.4s, v5.4s, v6.4s
+	WORD $0x0e64c146 // smull v6.4s, v10.4h, v4.4h
+	WORD $0x4e64c147 // smull2 v7.4s, v10.8h, v4.8h
+	WORD $0x4ea7bcc6 // addp v6.4s, v6.4s, v7.4s
+	WORD $0x0e64c167 // smull v7.4s, v11.4h, v4.4h
+	WORD $0x4e64c169 // smull2 v9.4s, v11.8h, v4.8h
+	WORD $0x4ea9bce7 // addp v7.4s, v7.4s, v9.4s
+	WORD $0x0e64c109 // smull v9.4s, v8.4h, v4.4h
+	WORD $0x4e64c104 // smull2 v4.4s, v8.8h, v4.8h
+	WORD $0x4ea4bd24 // addp v4.4s, v9.4s, v4.4s
+	WORD $0x4e21d8a5 // scvtf v5.4s, v5.4s
+	WORD $0x4e21d8c6 // scvtf v6.4s, v6.4s
+	WORD $0x4e21d8e7 // scvtf v7.4s, v7.4s
+	WORD $0x4e21d884 // scvtf v4.4s, v4.4s
+	FLDPQ 64(R7), (F8, F9)
+	WORD $0x4e25ce08 // fmla v8.4s, v16.4s, v5.4s
+	WORD $0x4e26ce29 // fmla v9.4s, v17.4s, v6.4s
+	FLDPQ 96(R7), (F5, F6)
+	WORD $0x4e27ce45 // fmla v5.4s, v18.4s, v7.4s
+	WORD $0x4e24ce66 // fmla v6.4s, v19.4s, v4.4s
+	FSTPQ (F8, F9), 64(R7)
+	FSTPQ (F5, F6), 96(R7)
+	FMOVS 136(R0), F4
+	WORD $0x4e040484 // dup v4.4s, v4.s[0]
+	WORD $0x0e64c1a5 // smull v5.4s, v13.4h, v4.4h
+	WORD $0x4e64c1a6 // smull2 v6.4s, v13.8h, v4.8h
+	WORD $0x4ea6bca5 // addp v5.4s, v5.4s, v6.4s
+	WORD $0x0e64c1c6 // smull v6.4s, v14.4h, v4.4h
+	WORD $0x4e64c1c7 // smull2 v7.4s, v14.8h, v4.8h
+	WORD $0x4ea7bcc6 // addp v6.4s, v6.4s, v7.4s
+	WORD $0x0e64c1e7 // smull v7.4s, v15.4h, v4.4h
+	WORD $0x4e64c1e8 // smull2 v8.4s, v15.8h, v4.8h
+	WORD $0x4ea8bce7 // addp v7.4s, v7.4s, v8.4s
+	WORD $0x0e64c188 // smull v8.4s, v12.4h, v4.4h
+	WORD $0x4e64c184 // smull2 v4.4s, v12.8h, v4.8h
+	WORD $0x4ea4bd04 // addp v4.4s, v8.4s, v4.4s
+	WORD $0x4e21d8a5 // scvtf v5.4s, v5.4s
+	WORD $0x4e21d8c6 // scvtf v6.4s, v6.4s
+	WORD $0x4e21d8e7 // scvtf v7.4s, v7.4s
+	WORD $0x4e21d884 // scvtf v4.4s, v4.4s
+	FLDPQ 128(R7), (F8, F9)
+	WORD $0x4e25ce08 // fmla v8.4s, v16.4s, v5.4s
+	WORD $0x4e26ce29 // fmla v9.4s, v17.4s, v6.4s
+	FLDPQ 160(R7), (F5, F6)
+	WORD $0x4e27ce45 // fmla v5.4s, v18.4s, v7.4s
+	WORD $0x4e24ce66 // fmla v6.4s, v19.4s, v4.4s
+	FSTPQ (F8, F9), 128(R7)
+	FSTPQ (F5, F6), 160(R7)
+	FMOVS 140(R0), F4
+	WORD $0x4e040484 // dup v4.4s, v4.s[0]
+	WORD $0x0e64c005 // smull v5.4s, v0.4h, v4.4h
+	WORD $0x4e64c000 // smull2 v0.4s, v0.8h, v4.8h
+	WORD $0x4ea0bca0 // addp v0.4s, v5.4s, v0.4s
+	WORD $0x0e64c025 // smull v5.4s, v1.4h, v4.4h
+	WORD $0x4e64c021 // smull2 v1.4s, v1.8h, v4.8h
+	WORD $0x4ea1bca1 // addp v1.4s, v5.4s, v1.4s
+	WORD $0x0e64c045 // smull v5.4s, v2.4h, v4.4h
+	WORD $0x4e64c042 // smull2 v2.4s, v2.8h, v4.8h
+	WORD $0x4ea2bca2 // addp v2.4s, v5.4s, v2.4s
+	WORD $0x0e64c065 // smull v5.4s, v3.4h, v4.4h
+	WORD $0x4e64c063 // smull2 v3.4s, v3.8h, v4.8h
+	WORD $0x4ea3bca3 // addp v3.4s, v5.4s, v3.4s
 	WORD $0x4e21d800 // scvtf v0.4s, v0.4s
 	WORD $0x4e21d821 // scvtf v1.4s, v1.4s
 	WORD $0x4e21d842 // scvtf v2.4s, v2.4s
 	WORD $0x4e21d863 // scvtf v3.4s, v3.4s
-	FLDPQ 192(R7), (F8, F9)
-	WORD $0x4e20cc88 // fmla v8.4s, v4.4s, v0.4s
-	WORD $0x4e21cca9 // fmla v9.4s, v5.4s, v1.4s
+	FLDPQ 192(R7), (F4, F5)
+	WORD $0x4e20ce04 // fmla v4.4s, v16.4s, v0.4s
+	WORD $0x4e21ce25 // fmla v5.4s, v17.4s, v1.4s
 	FLDPQ 224(R7), (F0, F1)
-	WORD $0x4e22ccc0 // fmla v0.4s, v6.4s, v2.4s
-	WORD $0x4e23cce1 // fmla v1.4s, v7.4s, v3.4s
-	FSTPQ (F8, F9), 192(R7)
+	WORD $0x4e22ce40 // fmla v0.4s, v18.4s, v2.4s
+	WORD $0x4e23ce61 // fmla v1.4s, v19.4s, v3.4s
+	FSTPQ (F4, F5), 192(R7)
 	FSTPQ (F0, F1), 224(R7)
-	ADD $64, R1
 	ADD $160, R0
 	ADD $704, R8
 	SUB $1, R9
 	CMP $1, R9
-	BGE blocks
-blocks_done:
+	BGE rows_0_blocks
+rows_0_blocks_done:
 	MOVBU add+72(FP), R16
 	CMPW $0, R16
-	BEQ bias
+	BEQ rows_0_bias
 	FLDPQ 0(R6), (F0, F1)
 	FLDPQ 32(R6), (F2, F3)
 	FMOVS 0(R2), F4
@@ -7339,8 +7345,8 @@ blocks_done:
 	WORD $0x4f8410c3 // fmla v3.4s, v6.4s, v4.s[0]
 	FSTPQ (F0, F1), 192(R6)
 	FSTPQ (F2, F3), 224(R6)
-	B finished
-bias:
+	B rows_0_finished
+rows_0_bias:
 	FMOVS 0(R3), F0
 	WORD $0x4e040400 // dup v0.4s, v0.s[0]
 	VMOV V0.B16, V1.B16
@@ -7401,7 +7407,7 @@ bias:
 	WORD $0x4f8410c3 // fmla v3.4s, v6.4s, v4.s[0]
 	FSTPQ (F0, F1), 192(R6)
 	FSTPQ (F2, F3), 224(R6)
-finished:
+rows_0_finished:
 	ADD $256, R6
 	ADD $16, R2
 	ADD $16, R3
@@ -7446,15 +7452,16 @@ rows:
 	MOVD bStride+40(FP), R9
 	LSL $2, R9
 	MOVD R8, R8
-	MOVD blocks+8(FP), R9
 	MOVD $constant4<>(SB), R19
 	FMOVS 0(R19), F0
 	WORD $0x4e040400 // dup v0.4s, v0.s[0]
+	MOVD blocks+8(FP), R9
 	CMP $1, R9
-	BLT blocks_done
-blocks:
+	BLT rows_0_blocks_done
+rows_0_blocks:
 	MOVD $0(R1), R16
 	PRFM (R16), PLDL2KEEP
+	ADD $64, R1
 	FLDPQ 576(R8), (F1, F2)
 	FLDPQ 608(R8), (F3, F4)
 	FLDPQ 576(R8), (F5, F6)
@@ -7709,16 +7716,15 @@ blocks:
 	WORD $0x4e24ce82 // fmla v2.4s, v20.4s, v4.4s
 	FSTPQ (F5, F6), 192(R7)
 	FSTPQ (F1, F2), 224(R7)
-	ADD $64, R1
 	ADD $160, R0
 	ADD $704, R8
 	SUB $1, R9
 	CMP $1, R9
-	BGE blocks
-blocks_done:
+	BGE rows_0_blocks
+rows_0_blocks_done:
 	MOVBU add+72(FP), R16
 	CMPW $0, R16
-	BEQ bias
+	BEQ rows_0_bias
 	FLDPQ 0(R6), (F0, F1)
 	FLDPQ 32(R6), (F2, F3)
 	FMOVS 0(R2), F4
@@ -7763,8 +7769,8 @@ blocks_done:
 	WORD $0x4f8410c3 // fmla v3.4s, v6.4s, v4.s[0]
 	FSTPQ (F0, F1), 192(R6)
 	FSTPQ (F2, F3), 224(R6)
-	B finished
-bias:
+	B rows_0_finished
+rows_0_bias:
 	FMOVS 0(R3), F0
 	WORD $0x4e040400 // dup v0.4s, v0.s[0]
 	VMOV V0.B16, V1.B16
@@ -7825,7 +7831,7 @@ bias:
 	WORD $0x4f8410c3 // fmla v3.4s, v6.4s, v4.s[0]
 	FSTPQ (F0, F1), 192(R6)
 	FSTPQ (F2, F3), 224(R6)
-finished:
+rows_0_finished:
 	ADD $256, R6
 	ADD $16, R2
 	ADD $16, R3
@@ -8199,15 +8205,16 @@ rows:
 	MOVD bStride+40(FP), R9
 	LSL $2, R9
 	MOVD R8, R8
-	MOVD blocks+8(FP), R9
 	MOVD $constant4<>(SB), R19
 	FMOVS 0(R19), F0
 	WORD $0x4e040400 // dup v0.4s, v0.s[0]
+	MOVD blocks+8(FP), R9
 	CMP $1, R9
-	BLT blocks_done
-blocks:
+	BLT rows_0_blocks_done
+rows_0_blocks:
 	MOVD $0(R1), R16
 	PRFM (R16), PLDL2KEEP
+	ADD $64, R1
 	FLDPQ 576(R8), (F1, F2)
 	FLDPQ 608(R8), (F3, F4)
 	FLDPQ 576(R8), (F5, F6)
@@ -8390,16 +8397,15 @@ blocks:
 	WORD $0x4e24ce82 // fmla v2.4s, v20.4s, v4.4s
 	FSTPQ (F5, F6), 192(R7)
 	FSTPQ (F1, F2), 224(R7)
-	ADD $64, R1
 	ADD $160, R0
 	ADD $704, R8
 	SUB $1, R9
 	CMP $1, R9
-	BGE blocks
-blocks_done:
+	BGE rows_0_blocks
+rows_0_blocks_done:
 	MOVBU add+72(FP), R16
 	CMPW $0, R16
-	BEQ bias
+	BEQ rows_0_bias
 	FLDPQ 0(R6), (F0, F1)
 	FLDPQ 32(R6), (F2, F3)
 	FMOVS 0(R2), F4
@@ -8444,8 +8450,8 @@ blocks_done:
 	WORD $0x4f8410c3 // fmla v3.4s, v6.4s, v4.s[0]
 	FSTPQ (F0, F1), 192(R6)
 	FSTPQ (F2, F3), 224(R6)
-	B finished
-bias:
+	B rows_0_finished
+rows_0_bias:
 	FMOVS 0(R3), F0
 	WORD $0x4e040400 // dup v0.4s, v0.s[0]
 	VMOV V0.B16, V1.B16
@@ -8506,7 +8512,7 @@ bias:
 	WORD $0x4f8410c3 // fmla v3.4s, v6.4s, v4.s[0]
 	FSTPQ (F0, F1), 192(R6)
 	FSTPQ (F2, F3), 224(R6)
-finished:
+rows_0_finished:
 	ADD $256, R6
 	ADD $16, R2
 	ADD $16, R3

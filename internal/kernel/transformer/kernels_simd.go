@@ -54,12 +54,12 @@ func roundInputsSIMD(block []float32, x []float32)
 //go:noescape
 func roundWeightsSIMD(block []float32, x []float32)
 
-// multiplyInt8x1SIMD is multiply1SIMD for quantized blocks of 16 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block.
+// multiplyInt8x1SIMD is multiply1SIMD for quantized blocks of 16 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block of four rows.
 //
 //go:noescape
 func multiplyInt8x1SIMD(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
 
-// multiplyInt8x1VNNISIMD is multiply1SIMD for quantized blocks of 16 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block.
+// multiplyInt8x1VNNISIMD is multiply1SIMD for quantized blocks of 16 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block of four rows.
 //
 //go:noescape
 func multiplyInt8x1VNNISIMD(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
@@ -129,32 +129,32 @@ func roundInputsAVX512(block []float32, x []float32)
 //go:noescape
 func roundWeightsAVX512(block []float32, x []float32)
 
-// multiplyInt8x1AVX512 is multiply1AVX512 for quantized blocks of 16 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block.
+// multiplyInt8x1AVX512 is multiply1AVX512 for quantized blocks of 16 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block of four rows.
 //
 //go:noescape
 func multiplyInt8x1AVX512(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
 
-// multiplyInt8x1VNNIAVX512 is multiply1AVX512 for quantized blocks of 16 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block.
+// multiplyInt8x1VNNIAVX512 is multiply1AVX512 for quantized blocks of 16 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block of four rows.
 //
 //go:noescape
 func multiplyInt8x1VNNIAVX512(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
 
-// multiplyInt8x2AVX512 is multiply1AVX512 for quantized blocks of 32 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block.
+// multiplyInt8x2AVX512 is multiply1AVX512 for quantized blocks of 32 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block of four rows.
 //
 //go:noescape
 func multiplyInt8x2AVX512(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
 
-// multiplyInt8x2VNNIAVX512 is multiply1AVX512 for quantized blocks of 32 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block.
+// multiplyInt8x2VNNIAVX512 is multiply1AVX512 for quantized blocks of 32 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block of four rows.
 //
 //go:noescape
 func multiplyInt8x2VNNIAVX512(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
 
-// multiplyInt8x3AVX512 is multiply1AVX512 for quantized blocks of 48 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block.
+// multiplyInt8x3AVX512 is multiply1AVX512 for quantized blocks of 48 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block of four rows.
 //
 //go:noescape
 func multiplyInt8x3AVX512(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
 
-// multiplyInt8x3VNNIAVX512 is multiply1AVX512 for quantized blocks of 48 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block.
+// multiplyInt8x3VNNIAVX512 is multiply1AVX512 for quantized blocks of 48 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block of four rows.
 //
 //go:noescape
 func multiplyInt8x3VNNIAVX512(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
