@@ -16,6 +16,7 @@ type Engine struct {
 	runner  *Runner
 	mapper  *Mapper   // in place of the runner
 	patches *computer // of a detector that finds objects by words; made for the first such image
+	joined  []float32 // the values of the last batch
 }
 
 // Input is an image that is ready for an Engine.
@@ -92,15 +93,23 @@ func (e *Engine) Run(ctx context.Context, inputs []Input) (results []Result, err
 		results[0].Broken = cmp.Or(broken, results[0].Broken)
 		return results, err
 	}
-	values := make([]float32, 0, len(inputs)*m.view.Len())
-	for _, in := range inputs {
-		values = append(values, in.values...)
-	}
-	out, err := e.runner.Run(values)
+	out, err := e.runner.Run(e.join(inputs))
 	for i := range results {
 		results[i] = Result{Pooled: vector.Next(&out.Pooled, m.Network.Features()), Logits: vector.Next(&out.Logits, m.Config.Outputs)}
 	}
 	return results, err
+}
+
+// join returns the values of a batch in one piece, which is valid until the next call. A single image is not copied.
+func (e *Engine) join(inputs []Input) []float32 {
+	if len(inputs) == 1 {
+		return inputs[0].values
+	}
+	e.joined = e.joined[:0]
+	for _, in := range inputs {
+		e.joined = append(e.joined, in.values...)
+	}
+	return e.joined
 }
 
 // Close releases the networks' memory.
