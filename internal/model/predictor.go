@@ -164,7 +164,7 @@ func (p *Predictor) Grade(a Answer) (task.Grade, error) {
 // Scoring is what Predictor.Score found.
 type Scoring struct {
 	task.Scorer
-	Sums    []string       // of the images that have a Truth
+	Scored  int            // images that have a Truth
 	Unknown map[string]int // the other images, by a class that the predictor lacks; "": they have no label
 	Broken  int            // images that could not be decoded
 	Excluded
@@ -213,7 +213,7 @@ func (p *Predictor) Score(results Results, each func(Answer) error) (*Scoring, e
 		if a.Truth == (task.Truth{}) {
 			return nil
 		}
-		s.Sums = append(s.Sums, r.Sum)
+		s.Scored++
 		if err := s.Add(a.Prediction, a.Truth); err != nil {
 			return fmt.Errorf("the label of %s: %w", r.Name, err)
 		}

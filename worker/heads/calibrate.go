@@ -107,7 +107,7 @@ func feed(ctx context.Context, r *inference.Runner, p *model.Predictor, set *ima
 		}
 		return nil
 	})
-	unlabelled := s.Answered - len(s.Sums) - s.Learned - s.Predicted
+	unlabelled := s.Answered - s.Scored - s.Learned - s.Predicted
 	var left inference.Remarks
 	left.Add(unlabelled, "%s without a label that the classifier knows", plural.Count(unlabelled, "image"))
 	left.Add(s.Learned, "%s that the classifier has learned from", plural.Count(s.Learned, "image"))

@@ -143,10 +143,10 @@ func (p *run) printScore(ctx context.Context, s *model.Scoring) error {
 			p.Say(plain.Text(line))
 		}
 	}
-	inference.SayExcluded(p.Say, p.predictor.Memory, s.Excluded, len(s.Sums))
+	inference.SayExcluded(p.Say, p.predictor.Memory, s.Excluded, s.Scored)
 	if p.byClass {
-		inference.Unmeasured(s.Unknown).Print(p.Say, len(s.Sums), inference.UnknownClass)
-	} else if score.Images == 0 && len(s.Sums) > 0 {
+		inference.Unmeasured(s.Unknown).Print(p.Say, s.Scored, inference.UnknownClass)
+	} else if score.Images == 0 && s.Scored > 0 {
 		p.Note(plain.Text(score.Text))
 	}
 	if plotter, ok := s.Scorer.(task.Plotter); ok && score.Images > 0 && p.out.drawings != nil {

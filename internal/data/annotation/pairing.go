@@ -53,6 +53,23 @@ func Masks(ctx context.Context, files []File, expected bool) []File {
 	return slices.DeleteFunc(slices.Clone(files), func(f File) bool { return !isMask[f.Path] })
 }
 
+// MayHaveMasks reports whether Masks could find any among the files of some paths. It takes no memory for each.
+func MayHaveMasks(files []string, expected bool) bool {
+	common, last := pairing.CommonFolder(files), ""
+	for _, file := range files {
+		if dir := path.Dir(file[len(common):]); dir != last {
+			if _, labels := pairing.ForLabels(dir); labels {
+				return true
+			}
+			last = dir
+		}
+		if pairing.Affix(file) != "" || expected && Lossy(file) != Lossy(files[0]) {
+			return true
+		}
+	}
+	return false
+}
+
 // besidePhotographs finds the files such as x.png that have only another ending than a photograph, x.jpg.
 func besidePhotographs(files []File) (beside, others []File) {
 	photographs := map[string]bool{}

@@ -40,7 +40,7 @@ type Options struct {
 // OpenLabelled is Open with the classes that intake.OpenParts finds in folders and archives. Unless the options ask for all images, only one
 // of several splits is taken. The set must be closed.
 func OpenLabelled(ctx context.Context, args []string, stdin io.Reader, o Options) (_ *images.Set, err error) {
-	o.Shown, o.Scored = true, true
+	o.Shown, o.Scored, o.Brief = true, true, true
 	r := reader{Options: o, stdin: stdin, alone: len(args) == 1}
 	s, err := openEach(args, func(arg string) (images.Part, error) {
 		p, err := r.open(ctx, arg)
@@ -168,34 +168,38 @@ func sourcePart(arg string, s *dataset.Source, say func(string)) (images.Part, e
 	if len(s.Images) == 0 {
 		return images.Part{}, fmt.Errorf("%w below %s", images.ErrNone, location.Redact(arg))
 	}
-	p := images.Part{Name: arg, Classes: s.Classes, Task: s.Task, Count: len(s.Images), Others: s.Others}
-	paths := pathsBelow(arg, s)
-	items := make([]images.Item, len(s.Images))
-	for i, m := range s.Images {
-		items[i] = images.Item{Name: m.Origin, Label: m.Label, Target: m.Target, Group: m.Group, Predicted: m.Predicted, Load: func(ctx context.Context) ([]byte, error) {
-			data, err := m.Read(ctx)
-			return data, imagefile.Reason(err)
-		}}
-		switch {
-		case paths[i] == "":
-		case isTar(below(arg)):
-			items[i].Name = paths[i]
-		case isURL(arg):
-			items[i].Name = below(arg) + "/" + paths[i]
-		default:
-			items[i].Name = filepath.Join(arg, filepath.FromSlash(paths[i]))
-		}
+	p := images.Part{Name: arg, Classes: s.Classes, Task: s.Task, Others: s.Others}
+	pathOf, flat := pathsBelow(arg, s), true
+	for m := range s.All {
+		file := pathOf(m)
+		p.Count, flat = p.Count+1, flat && file != "" && !strings.Contains(file, "/")
 	}
-	flat := !slices.ContainsFunc(paths, func(p string) bool { return p == "" || strings.Contains(p, "/") })
 	if info, err := os.Stat(arg); flat && (err != nil || info.IsDir()) {
 		p.Folder = path.Base(filepath.ToSlash(s.Place))
 	}
-	p.All = images.List(items)
+	tar, url := isTar(below(arg)), isURL(arg)
+	p.All = images.Made(s.All, func(m dataset.Image) images.Item {
+		read := m.Reader()
+		item := images.Item{Name: m.Origin, Label: m.Label, Target: m.Target, Group: m.Group, Predicted: m.Predicted, Load: func(ctx context.Context) ([]byte, error) {
+			data, err := read(ctx)
+			return data, imagefile.Reason(err)
+		}}
+		switch file := pathOf(m); {
+		case file == "":
+		case tar:
+			item.Name = file
+		case url:
+			item.Name = below(arg) + "/" + file
+		default:
+			item.Name = filepath.Join(arg, filepath.FromSlash(file))
+		}
+		return item
+	})
 	return p, nil
 }
 
-// pathsBelow are the paths of a source's images in the folder or archive that an argument names; "" for an image that has none.
-func pathsBelow(arg string, s *dataset.Source) []string {
+// pathsBelow returns a function for the path of a source's image in the folder or archive that an argument names. That is "" for an image that has none.
+func pathsBelow(arg string, s *dataset.Source) func(dataset.Image) string {
 	base, root := path.Base(filepath.ToSlash(below(arg))), strings.TrimSuffix(filepath.ToSlash(s.Place), "/")+"/"
 	if s.Split != "" && path.Base(root) != base && source.SplitOf(path.Base(root)) == s.Split { // it has a place of its own
 		root, _ = path.Split(strings.TrimSuffix(root, "/"))
@@ -203,16 +207,16 @@ func pathsBelow(arg string, s *dataset.Source) []string {
 	if filetype.Ending(base) == ".parquet" && path.Base(root) != base { // the place is the file's folder
 		root += base + "/"
 	}
-	paths, tar := make([]string, len(s.Images)), isTar(base)
-	for i, m := range s.Images {
+	tar := isTar(base)
+	return func(m dataset.Image) string {
 		origin := filepath.ToSlash(m.Origin)
 		if _, entry, ok := strings.Cut(origin, "/"+base); ok && tar {
-			paths[i] = strings.TrimPrefix(strings.TrimPrefix(entry, ": "), "/")
+			return strings.TrimPrefix(strings.TrimPrefix(entry, ": "), "/")
 		} else if rest, ok := strings.CutPrefix(origin, root); ok && !strings.HasPrefix(rest, base+":") {
-			paths[i] = rest
+			return rest
 		}
+		return ""
 	}
-	return paths
 }
 
 // Portraits returns the different names of the files where a set is one folder without classes, and these look like the names of several

@@ -124,19 +124,19 @@ func openGlob(pattern string) (images.Part, error) {
 	if err != nil {
 		return images.Part{}, fmt.Errorf("%s: %w", pattern, err)
 	}
-	var items []images.Item
-	others := map[string]int{}
+	files, others := names[:0], map[string]int{}
 	for _, name := range names {
 		if !mayBeImage(name) {
 			others[filetype.Ending(name)]++
 		} else if info, err := os.Stat(name); err == nil && info.Mode().IsRegular() {
-			items = append(items, file(name, name, -1))
+			files = append(files, name)
 		}
 	}
-	if len(items) == 0 {
+	if len(files) == 0 {
 		return images.Part{}, fmt.Errorf("%w: %s", images.ErrNone, strings.Join(append([]string{"no file matches " + pattern}, source.Unread(others)...), "; "))
 	}
-	return images.Part{Name: pattern, Folder: folderOf(pattern), Count: len(items), Others: others, All: images.List(items)}, nil
+	all := images.Made(slices.Values(files), func(name string) images.Item { return file(name, name, -1) })
+	return images.Part{Name: pattern, Folder: folderOf(pattern), Count: len(files), Others: others, All: all}, nil
 }
 
 // openFolder takes a packed dataset, or the images below a folder.
@@ -159,8 +159,8 @@ func openFolder(ctx context.Context, folder string) (images.Part, error) {
 	if len(found.Refused) > 0 {
 		return images.Part{}, fmt.Errorf("images of %s: %s: %s", folder, found.Refused[0].Origin, found.Refused[0].Reason)
 	}
-	return sorted(folder, filepath.Base(absolute(folder)), found, func(f source.File, label int) images.Item {
-		full := filepath.Join(folder, filepath.FromSlash(f.Path))
+	return sorted(folder, filepath.Base(absolute(folder)), found, func(path string, label int) images.Item {
+		full := filepath.Join(folder, filepath.FromSlash(path))
 		return file(full, full, label)
 	})
 }
@@ -226,8 +226,8 @@ func openBucket(ctx context.Context, address string, b storage.Bucket) (images.P
 	if err != nil {
 		return images.Part{}, fmt.Errorf("images: %w", err)
 	}
-	return sorted(address, path.Base(below(address)), found, func(f source.File, label int) images.Item {
-		return images.Item{Name: below(address) + "/" + f.Path, Label: label, Load: f.Read}
+	return sorted(address, path.Base(below(address)), found, func(path string, label int) images.Item {
+		return images.Item{Name: below(address) + "/" + path, Label: label, Load: found.Reader(path)}
 	})
 }
 
@@ -237,8 +237,8 @@ func openZip(ctx context.Context, place string) (images.Part, error) {
 	if err != nil {
 		return images.Part{}, fmt.Errorf("images of %s: %w", place, err)
 	}
-	return sorted(place, "", found, func(f source.File, label int) images.Item {
-		return images.Item{Name: below(place) + "/" + f.Path, Label: label, Load: f.Read}
+	return sorted(place, "", found, func(path string, label int) images.Item {
+		return images.Item{Name: below(place) + "/" + path, Label: label, Load: found.Reader(path)}
 	})
 }
 
@@ -311,29 +311,30 @@ func absolute(name string) string {
 }
 
 // sorted makes a part of the images below a folder, which has a name. Folders are classes when every image is in one.
-func sorted(where, folder string, found *source.Listing, item func(f source.File, label int) images.Item) (images.Part, error) {
-	if len(found.Images) == 0 {
+func sorted(where, folder string, found *source.Listing, item func(path string, label int) images.Item) (images.Part, error) {
+	if len(found.Paths) == 0 {
 		return images.Part{}, fmt.Errorf("%w below %s", images.ErrNone, strings.Join(append([]string{where}, source.Unread(found.Others)...), "; "))
 	}
-	p := images.Part{Name: where, Count: len(found.Images), Others: found.Others}
-	inside := !slices.ContainsFunc(found.Images, func(f source.File) bool { return !strings.Contains(f.Path, "/") })
+	p := images.Part{Name: where, Count: len(found.Paths), Others: found.Others}
+	classOf := func(path string) string {
+		folder, _, _ := strings.Cut(path, "/")
+		return spelling.Class(folder)
+	}
 	labels := map[string]int{}
-	items := make([]images.Item, len(found.Images))
-	for i, f := range found.Images {
-		label := -1
-		if inside {
-			folder, _, _ := strings.Cut(f.Path, "/")
-			class := spelling.Class(folder)
-			var known bool
-			if label, known = labels[class]; !known {
-				label = len(p.Classes)
-				labels[class], p.Classes = label, append(p.Classes, class)
+	if !slices.ContainsFunc(found.Paths, func(path string) bool { return !strings.Contains(path, "/") }) {
+		for _, path := range found.Paths {
+			if _, known := labels[classOf(path)]; !known {
+				labels[classOf(path)], p.Classes = len(p.Classes), append(p.Classes, classOf(path))
 			}
 		}
-		items[i] = item(f, label)
 	}
-	p.All = images.List(items)
-	if !slices.ContainsFunc(found.Images, func(f source.File) bool { return strings.Contains(f.Path, "/") }) {
+	p.All = images.Made(slices.Values(found.Paths), func(path string) images.Item {
+		if len(labels) == 0 {
+			return item(path, -1)
+		}
+		return item(path, labels[classOf(path)])
+	})
+	if !slices.ContainsFunc(found.Paths, func(path string) bool { return strings.Contains(path, "/") }) {
 		p.Folder = folder
 	}
 	return p, nil

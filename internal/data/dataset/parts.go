@@ -47,10 +47,14 @@ func (p Parts) Describe() []string {
 // Census says how many images each class has: the first and the last few of many. For other tasks it summarises the targets.
 func (s *Source) Census() string {
 	if !target.KindOf(s.Task).ByClass {
-		return census.Targets(s.Task, s.Classes, mapped(s.Images, func(m Image) string { return m.Target }))
+		targets := make([]string, 0, len(s.Images))
+		for m := range s.All {
+			targets = append(targets, m.Target)
+		}
+		return census.Targets(s.Task, s.Classes, targets)
 	}
 	counts := make([]int, len(s.Classes)+1)
-	for _, m := range s.Images {
+	for m := range s.All {
 		if m.Label < len(s.Classes) { // Import reports the others
 			counts[m.Label+1]++
 		}

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"io"
+	"iter"
 	"slices"
 	"strconv"
 
@@ -62,6 +63,7 @@ type Image struct {
 	Predicted bool // its label is a model's answer, which nobody is known to have checked
 
 	read      func(ctx context.Context) ([]byte, error)
+	run       iter.Seq[Image]      // see WithRun; may be nil
 	original  *original            // of an image that may be packed smaller; else nil
 	counted   *countedFile         // nil: Import must decode the image
 	signature *duplicate.Signature // nil: it has not been surveyed
@@ -77,6 +79,29 @@ func (m Image) Reader() func(context.Context) ([]byte, error) { return m.read }
 func (m Image) WithContent(read func(context.Context) ([]byte, error)) Image {
 	m.read, m.original, m.counted = read, nil, nil
 	return m
+}
+
+// WithRun returns an image that stands for some further ones too, which take its labels. Only Source.All gives these, so such a source cannot be packed.
+func (m Image) WithRun(run iter.Seq[Image]) Image {
+	m.run = run
+	return m
+}
+
+// All gives the images of a source, each followed by its run.
+func (s *Source) All(yield func(Image) bool) {
+	for _, m := range s.Images {
+		run := m.run
+		if m.run = nil; !yield(m) {
+			return
+		} else if run == nil {
+			continue
+		}
+		for other := range run {
+			if other.Label, other.Target, other.Predicted = m.Label, m.Target, m.Predicted; !yield(other) {
+				return
+			}
+		}
+	}
 }
 
 // Sum is the first 16 digits of the SHA-256 of an encoded image, by which it is known again.

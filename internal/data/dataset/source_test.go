@@ -219,7 +219,7 @@ func TestFront(t *testing.T) {
 	if splits, err := source.Splits(t.Context(), root); err != nil || len(splits) != 2 || splits[1].Name != splitname.Test {
 		t.Errorf("splits %v, %v", splits, err)
 	}
-	if l, err := source.List(t.Context(), root); err != nil || len(l.Images) != 2 || l.Images[0].Path != "test/cat/2.png" || l.Others[".txt"] != 1 {
+	if l, err := source.List(t.Context(), root); err != nil || len(l.Paths) != 2 || l.Paths[0] != "test/cat/2.png" || l.Others[".txt"] != 1 {
 		t.Errorf("listed %+v, %v", l, err)
 	}
 	x, err := source.ReadIDX(bytes.NewReader(testfile.IDX([]byte{1, 2}, 0x803, 1, 1, 2)), bytes.NewReader(testfile.IDX([]byte{7}, 0x801, 1)))

@@ -272,14 +272,19 @@ func FromSeq(each func(ctx context.Context, yield func(Item) bool)) *Set {
 
 // List is a part's images when all are known.
 func List(items []Item) func(context.Context) iter.Seq2[Item, error] {
+	return Made(slices.Values(items), func(item Item) Item { return item })
+}
+
+// Made is List for items that are made as they are needed, from something that takes less memory.
+func Made[T any](all iter.Seq[T], item func(T) Item) func(context.Context) iter.Seq2[Item, error] {
 	return func(ctx context.Context) iter.Seq2[Item, error] {
 		return func(yield func(Item, error) bool) {
-			for _, item := range items {
+			for from := range all {
 				if err := ctx.Err(); err != nil {
 					yield(Item{}, context.Cause(ctx))
 					return
 				}
-				if !yield(item, nil) {
+				if !yield(item(from), nil) {
 					return
 				}
 			}

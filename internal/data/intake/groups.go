@@ -76,9 +76,9 @@ func labelledBy(s *dataset.Source, column string, groups []string) bool {
 	if strings.Contains(s.Layout, fmt.Sprintf("%.40q", column)) {
 		return true
 	}
-	single, classes, labels := 0, 0, make([]int, len(s.Images))
-	for i, m := range s.Images {
-		labels[i] = m.Label
+	single, classes, labels := 0, 0, make([]int, 0, len(groups))
+	for m := range s.All {
+		labels = append(labels, m.Label)
 	}
 	for _, members := range subset.ByClass(labels, len(s.Classes)) {
 		if len(members) < 2 {
@@ -94,6 +94,7 @@ func labelledBy(s *dataset.Source, column string, groups []string) bool {
 // setGroups gives the images of all parts their groups, in their order.
 func setGroups(p dataset.Parts, rule string, groups []string) {
 	for _, s := range p {
+		s.Images = slices.Collect(s.All) // the images of a run may differ in their groups
 		for i := range s.Images {
 			s.Images[i].Group = groups[i]
 		}
@@ -104,7 +105,7 @@ func setGroups(p dataset.Parts, rule string, groups []string) {
 // filesOf returns the paths of the images' files, and the index of each image's. The frames of a clip share one.
 func filesOf(p dataset.Parts) (paths []string, of []int) {
 	for _, s := range p {
-		for _, m := range s.Images {
+		for m := range s.All {
 			if m.Path == "" && m.Label >= 0 {
 				m.Path = path.Join(s.Classes[m.Label], m.Name)
 			}

@@ -5,6 +5,7 @@ package intake
 import (
 	"cmp"
 	"context"
+	"iter"
 	"slices"
 
 	"pupil/internal/data/dataset"
@@ -87,6 +88,9 @@ func (p packedSources) convert(found *source.Source) *dataset.Source {
 	images := slices.Grow([]dataset.Image(nil), len(found.Images))
 	for _, m := range found.Images {
 		image := dataset.Image{Name: m.Name, Label: m.Label, Target: m.Target, Origin: m.Origin, Path: m.Path(), Stamp: m.Stamp, Group: m.Group, Predicted: m.Predicted}
+		if m.Run != nil {
+			image = image.WithRun(imagesOf(m.Run))
+		}
 		images = append(images, image.WithContent(m.Read))
 	}
 	found.Images = nil // found stays in memory until it is closed
@@ -94,5 +98,16 @@ func (p packedSources) convert(found *source.Source) *dataset.Source {
 		Place: found.Place, Classes: found.Classes, Images: images, Refused: found.Refused, Others: found.Others, Notes: found.Notes,
 		Task: found.Task, Split: found.Split, Layout: found.Layout, Ordered: found.Ordered, Found: found, Packed: p[found],
 		Groups: found.Groups, Aliases: found.Aliases,
+	}
+}
+
+// imagesOf makes the images of a run as they are needed.
+func imagesOf(run *source.Run) iter.Seq[dataset.Image] {
+	return func(yield func(dataset.Image) bool) {
+		for _, path := range run.Paths {
+			if !yield(dataset.Image{Name: path, Origin: run.Origin(path), Path: path}.WithContent(run.Reader(path))) {
+				return
+			}
+		}
 	}
 }

@@ -37,15 +37,19 @@ func (c *contents) everyImage(s *Source) {
 	for _, m := range s.Images {
 		labels[m.Origin] = m
 	}
-	s.Images = make([]Image, len(c.raw))
-	for i, raw := range c.raw {
+	s.Images = make([]Image, 0, len(labels))
+	for i := 0; i < len(c.raw); i++ {
 		origin := c.tree.origin(c.full[i])
 		m, ok := labels[origin]
 		if !ok {
 			m.Label, refused[origin] = -1, true
 		}
-		s.Images[i] = Image{Name: c.full[i], Label: m.Label, Target: m.Target, Predicted: m.Predicted, Origin: c.tree.origin(raw), Stamp: c.stamps[i], Read: shown(c.tree, raw)}
-		s.Images[i].path = m.path
+		image := Image{Name: c.full[i], Label: m.Label, Target: m.Target, Predicted: m.Predicted, path: m.path}
+		image.Origin, image.Stamp, image.Read = c.tree.origin(c.raw[i]), c.stamp(i), shown(c.tree, c.raw[i])
+		if m.more > 0 {
+			image.Run = &Run{Paths: c.raw[i+1:][:m.more], tree: c.tree}
+		}
+		s.Images, i = append(s.Images, image), i+m.more
 	}
 	for i, note := range s.Notes {
 		if rest, ok := strings.CutPrefix(note, "left out: "); ok {

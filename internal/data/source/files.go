@@ -105,11 +105,11 @@ type contents struct {
 	leaves []leaf      // all files
 	raw    []string    // the paths of all images, as the tree has them
 	full   []string    // the same in UTF-8
-	stamps []string    // of all images
-	sizes  []int64     // of all images; may be nil
+	found  []*leaf     // of all images; nil if they are the rows of a table
 	table  *classTable // of all images; may be nil
 	whole  *Source     // the first part, which has the notes
 	shown  bool        // as in Options
+	brief  bool        // likewise
 
 	paths   []string // of the view's images, from the level of the classes on
 	at      []int    // their numbers among all
@@ -134,10 +134,10 @@ func readContents(ctx context.Context, t tree, place string) (*contents, error) 
 func newContents(t tree, place string, leaves []leaf, refused []imagefile.Refusal) *contents {
 	s := &Source{Place: t.origin(""), Refused: refused, Others: map[string]int{}}
 	c := &contents{tree: t, place: place, leaves: leaves, whole: s, source: s}
-	for _, l := range leaves {
+	c.at, c.raw, c.found = make([]int, 0, len(leaves)), make([]string, 0, len(leaves)), make([]*leaf, 0, len(leaves))
+	for i, l := range leaves {
 		if l.image {
-			c.at, c.raw, c.stamps = append(c.at, len(c.raw)), append(c.raw, l.path), append(c.stamps, l.stamp)
-			c.sizes = append(c.sizes, l.size)
+			c.at, c.raw, c.found = append(c.at, len(c.raw)), append(c.raw, l.path), append(c.found, &leaves[i])
 		} else {
 			s.Others[filetype.Ending(l.path)]++
 		}
@@ -171,6 +171,14 @@ func (c *contents) flat() bool {
 // origin names image i of a view in messages.
 func (c *contents) origin(i int) string { return c.tree.origin(c.full[c.at[i]]) }
 
+// stamp is the Image.Stamp of image i among all.
+func (c *contents) stamp(i int) string {
+	if z, ok := c.tree.(*archiveTree); ok {
+		return z.files[z.root+c.raw[i]].stamp
+	}
+	return fmt.Sprint(c.found[i].size, c.found[i].modified)
+}
+
 // splitOf is the split that the table gives image i of a view, unless the folders give one.
 func (c *contents) splitOf(i int) string {
 	if c.table == nil || c.split != "" || c.table.unused != "" {
@@ -186,15 +194,15 @@ func (c *contents) add(i int, name string, label int) {
 	if c.shown {
 		read = shown(t, raw)
 	}
-	m := Image{Name: name, Label: label, Origin: c.origin(i), Stamp: c.stamps[c.at[i]], Read: read, split: c.splitOf(i), path: c.full[c.at[i]]}
+	m := Image{Name: name, Label: label, Origin: c.origin(i), Stamp: c.stamp(c.at[i]), Read: read, split: c.splitOf(i), path: c.full[c.at[i]]}
 	m.Predicted = c.tabled && c.table != nil && c.table.predicted[c.at[i]]
-	if c.sizes != nil {
-		m.size = c.sizes[c.at[i]]
+	if c.found != nil {
+		m.size = c.found[c.at[i]].size
 	}
 	if video.Named(raw) {
 		m.clip = &Clip{raw, t}
 	}
-	if c.source.Images == nil { // growing a list of a million would take twice its memory
+	if c.source.Images == nil && !c.brief { // growing a list of a million would take twice its memory
 		c.source.Images = make([]Image, 0, len(c.at))
 	}
 	c.source.Images = append(c.source.Images, m)
@@ -215,17 +223,18 @@ func (s *Source) escaped(names []string) []string {
 	return names
 }
 
-// File is an image of a folder, a bucket or an archive.
-type File struct {
-	Path string // below the place, with slashes
-	Read func(ctx context.Context) ([]byte, error)
-}
-
 // Listing describes the files under a path or URL.
 type Listing struct {
-	Images  []File              // sorted by the elements of their paths
+	Paths   []string            // of the images below the place, with slashes, sorted by their elements
 	Refused []imagefile.Refusal // what cannot be followed or listed
 	Others  map[string]int      // how many files are no images, by ending
+
+	tree tree
+}
+
+// Reader returns the function that reads the image at one of the Paths.
+func (l *Listing) Reader(path string) func(context.Context) ([]byte, error) {
+	return converted(shown(l.tree, path))
 }
 
 // List finds the images below a path or URL, whatever they are called.
@@ -238,11 +247,7 @@ func List(ctx context.Context, place string) (*Listing, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := &Listing{Refused: c.source.Refused, Others: c.source.Others}
-	for _, name := range c.raw {
-		out.Images = append(out.Images, File{name, converted(shown(t, name))})
-	}
-	return out, nil
+	return &Listing{Paths: c.raw, Refused: c.source.Refused, Others: c.source.Others, tree: t}, nil
 }
 
 // shown reads an image for a student, with errors that do not mention packing.

@@ -29,10 +29,11 @@ import (
 // target.OtherError if they are all the labels there are.
 func fromAnnotated(ctx context.Context, c *contents, o Options) ([]*Source, error) {
 	var masks []annotation.File
-	if o.kind().Located || o.from == None || o.divide && o.from != Folders {
-		masks = c.takeMasks(ctx, o.kind().Located)
+	located := o.kind().Located
+	if located || o.from == None || o.divide && o.from != Folders {
+		masks = c.takeMasks(ctx, located)
 	}
-	if o.kind().Located {
+	if located {
 		return []*Source{c.source}, c.readAnnotations(ctx, masks, o)
 	}
 	parts, err := fromImages(ctx, c, o)
@@ -112,13 +113,16 @@ func (a annotated) Head(ctx context.Context, name string, n int64) ([]byte, erro
 func (c *contents) imageFiles() []annotation.File {
 	files, folder := make([]annotation.File, len(c.raw)), annotation.Folder(annotated{c.tree})
 	for i, name := range c.raw {
-		files[i] = annotation.File{Folder: folder, Path: name, Size: c.sizes[i]}
+		files[i] = annotation.File{Folder: folder, Path: name, Size: c.found[i].size}
 	}
 	return files
 }
 
 // takeMasks removes the masks from the images of a whole tree.
 func (c *contents) takeMasks(ctx context.Context, expected bool) []annotation.File {
+	if !annotation.MayHaveMasks(c.raw, expected) {
+		return nil
+	}
 	masks := annotation.Masks(ctx, c.imageFiles(), expected)
 	c.without(masks)
 	return masks
@@ -134,7 +138,7 @@ func (c *contents) without(files []annotation.File) {
 		origins[absolute(f.String())] = true
 	}
 	at := slices.DeleteFunc(slices.Clone(c.at), func(i int) bool { return origins[absolute(c.tree.origin(c.raw[i]))] })
-	c.raw, c.full, c.stamps, c.sizes = subset.Pick(c.raw, at), subset.Pick(c.full, at), subset.Pick(c.stamps, at), subset.Pick(c.sizes, at)
+	c.raw, c.full, c.found = subset.Pick(c.raw, at), subset.Pick(c.full, at), subset.Pick(c.found, at)
 	c.paths, c.at = c.full, subset.All(len(at))
 }
 
@@ -261,13 +265,16 @@ func (c *contents) readAnnotations(ctx context.Context, masks []annotation.File,
 	s.Task, s.Layout, s.Classes, s.findings = o.Task, cmp.Or(labels.Format, "images without labels"), labels.Classes, labels.Findings
 	s.Notes, s.Aliases = slices.Concat(s.Notes, labels.Notes, Lookalikes(s.Classes)), labels.Aliases
 	c.usedFiles(labels.Used)
+	c.brief = c.brief && labels.Format == "" // else lists may give each image a split
 	free, splits := spellings{}, annotation.FolderSplits(c.paths)
-	for i, l := range labels.Images {
+	bare := func(i int) bool { return labels.Images[i] == annotation.Label{} }
+	for i, more := range c.runs(func(a, b int) bool { return bare(a) && bare(b) }) {
+		l := labels.Images[i]
 		if l.Fault != nil {
 			s.Refused = append(s.Refused, imagefile.Refusal{c.origin(i), l.Fault.Error()})
 			continue
 		}
-		c.add(i, free.take(-1, path.Clean(c.paths[i]), c.raw[i]), -1)
+		c.addRun(i, more, free.take(-1, path.Clean(c.paths[i]), c.raw[i]), -1)
 		m := &s.Images[len(s.Images)-1]
 		m.Target, m.Predicted, m.split = l.Target, l.Predicted, splits[i]
 		m.addSplit(l.Split)

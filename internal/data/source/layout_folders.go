@@ -34,17 +34,19 @@ func fromClassFolders(_ context.Context, c *contents, o Options) (*Source, error
 	if c.train != nil && c.flat() {
 		o.Classes = nil // a test set often has no labels
 	}
-	var sorted []int
+	var sorted, runs []int
 	var paths, raw []string
 	strays := hasStrays(c.paths)
-	for i, p := range c.paths {
+	c.brief = c.brief && (o.kind().ByClass || o.from == None || c.flat()) // copies share the tags of their folders
+	for i, more := range c.runs(func(int, int) bool { return true }) {
+		p := c.paths[i]
 		switch outside := !strings.Contains(p, "/"); {
 		case o.from == None || o.Loose && outside:
-			c.add(i, charset.Escape(p), -1)
+			c.addRun(i, more, charset.Escape(p), -1)
 		case strays && outside:
 			c.source.Refused = append(c.source.Refused, imagefile.Refusal{c.origin(i), strayImage})
 		default:
-			sorted, paths, raw = append(sorted, i), append(paths, p), append(raw, c.raw[c.at[i]])
+			sorted, runs, paths, raw = append(sorted, i), append(runs, more), append(paths, p), append(raw, c.raw[c.at[i]])
 		}
 	}
 	names, labels, classes, err := labelled(paths, raw, o.Classes)
@@ -52,7 +54,7 @@ func fromClassFolders(_ context.Context, c *contents, o Options) (*Source, error
 		return nil, err
 	}
 	for at, i := range sorted {
-		c.add(i, names[at], labels[at])
+		c.addRun(i, runs[at], names[at], labels[at])
 	}
 	c.source.Classes, c.source.Notes = classes, append(c.source.Notes, Lookalikes(classes)...)
 	return c.source, nil
@@ -126,7 +128,9 @@ func classNames(paths []string) []string {
 	var names []string
 	for _, p := range paths {
 		class, _, _ := strings.Cut(p, "/")
-		names = append(names, spelling.Class(class))
+		if class = spelling.Class(class); len(names) == 0 || class != names[len(names)-1] {
+			names = append(names, class)
+		}
 	}
 	slices.Sort(names)
 	return slices.Compact(names)

@@ -28,6 +28,9 @@ func packedFolders(files []string) (folders []string) {
 
 // fromPacked reads a packed dataset, or a folder with one for each split. It returns nil, nil for other folders.
 func fromPacked(ctx context.Context, c *contents, o Options) (parts []*Source, err error) {
+	if !slices.ContainsFunc(c.leaves, func(l leaf) bool { return !l.image }) {
+		return nil, nil
+	}
 	files := make([]string, len(c.leaves))
 	for i, l := range c.leaves {
 		files[i] = l.path

@@ -126,9 +126,8 @@ func (x *extraction) read(ctx context.Context, u *unpacked, name, split, column 
 			return fmt.Errorf("unpack it (set TMPDIR to use another folder): %w", err)
 		}
 		x.size += length
-		x.files[image] = member{size: length, open: x.section(offset, length)}
+		x.files[image] = member{size: length, stamp: fmt.Sprint(length, crc32.ChecksumIEEE(row.Image)), open: x.section(offset, length)}
 		x.at, x.paths, x.splits = append(x.at, len(x.paths)), append(x.paths, image), append(x.splits, split)
-		x.stamps = append(x.stamps, fmt.Sprint(length, crc32.ChecksumIEEE(row.Image)))
 		for i, text := range row.Cells {
 			if text != row.Name || text == "" {
 				x.table.Set(row.Header[i], text)

@@ -105,7 +105,9 @@ func (c *contents) classify(o Options, of func(i int) (class, without string)) e
 		classes = tableClasses(found)
 	}
 	s, number, free := c.source, spelling.Labels(classes), spellings{}
-	for i, class := range found {
+	c.brief = c.brief && o.kind().ByClass
+	for i, more := range c.runs(func(a, b int) bool { return found[a] == found[b] }) {
+		class := found[i]
 		label, ok := number[spelling.Class(class)]
 		if n, err := strconv.Atoi(class); !ok && err == nil && n >= 0 && n < len(classes) {
 			label, ok = n, true // classes are named in the order of their numbers
@@ -120,7 +122,7 @@ func (c *contents) classify(o Options, of func(i int) (class, without string)) e
 		case !ok:
 			return fmt.Errorf("the class %q of %s is not one of the %d given classes", class, c.paths[i], len(classes))
 		}
-		c.add(i, free.take(label, charset.Escape(strings.TrimPrefix(c.wrapper+"/"+c.paths[i], "/")), c.raw[c.at[i]]), label)
+		c.addRun(i, more, free.take(label, charset.Escape(strings.TrimPrefix(c.wrapper+"/"+c.paths[i], "/")), c.raw[c.at[i]]), label)
 	}
 	s.Classes, s.Notes = classes, append(s.Notes, Lookalikes(classes)...)
 	return nil
@@ -130,7 +132,7 @@ func (c *contents) classify(o Options, of func(i int) (class, without string)) e
 func tableClasses(of []string) []string {
 	var classes []string
 	allNumbers := true
-	for _, class := range slices.Compact(slices.Sorted(slices.Values(of))) {
+	for _, class := range distinct(of) {
 		if class != "" {
 			_, err := strconv.ParseUint(class, 10, 63)
 			allNumbers = allNumbers && err == nil

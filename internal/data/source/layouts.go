@@ -100,7 +100,7 @@ func fromTree(ctx context.Context, t tree, place string, o Options) (found []*So
 	}
 	if len(c.paths) > 0 {
 		if o.All {
-			c.whole.files = c
+			c.whole.files, c.brief = c, o.Brief
 		}
 		return fromAnnotated(ctx, c, o)
 	}

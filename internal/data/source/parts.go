@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/data/assisted"
 	"pupil/internal/data/assume"
 	"pupil/internal/data/splitname"
 	"pupil/storage/location"
@@ -28,6 +30,10 @@ func openPlace(ctx context.Context, place string, o Options) (_ []*Source, err e
 	}
 	if slices.Contains([]string{Folders, Subfolders, Names, None}, o.Labels) {
 		o.from, o.Labels = o.Labels, ""
+	}
+	if o.Brief { // the studio's record is about single images; markAssisted reports one that cannot be read
+		record, _ := assisted.Of(place)
+		o.Brief = o.All && o.Loose && len(record) == 0
 	}
 	tags := o.Classes
 	switch kind := o.kind(); {
@@ -192,7 +198,13 @@ func otherSplits(what string, names []string) string {
 	return fmt.Sprintf("left out: %s of %s; only the splits train, val and test are read, so rename any other that you need", what, some(distinct(names)))
 }
 
-func distinct(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
+func distinct(names []string) []string {
+	met := map[string]bool{}
+	for _, name := range names {
+		met[name] = true
+	}
+	return slices.Sorted(maps.Keys(met))
+}
 
 // some lists the first of many names.
 func some(names []string) string {

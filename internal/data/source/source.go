@@ -65,6 +65,9 @@ type Image struct {
 	// Read returns the encoded image. An imagefile.ErrImage affects only this image.
 	Read func(ctx context.Context) ([]byte, error)
 
+	Run *Run // the further images that it stands for; nil without Options.Brief
+
+	more  int      // images of its Run
 	split string   // by its labels; "" for none
 	blank bool     // a row or sidecar lists it without a tag, as it would if nobody had looked
 	above []string // the keywords above its tags
@@ -102,6 +105,7 @@ type Options struct {
 	Shown   bool              // use the size limit for inference instead of that for packing
 	Scored  bool              // labels that were given beside a guess in the studio count as predicted
 	All     bool              // OpenParts returns one part with every image, even those that the layout has no use for
+	Brief   bool              // with All and Loose: neighbours that differ only in their names are one Image, which has the others as its Run
 	Task    string            // "": classes. One that package target does not know needs Labels to be None
 	Assume  string            // words of package assume
 	Named   bool              // a teacher can find objects by their names, so a train split needs no annotations

@@ -1,6 +1,7 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -38,9 +39,9 @@ type tree interface {
 
 // leaf is a file of a tree.
 type leaf struct {
-	path  string // below the root, with slashes
-	size  int64
-	stamp string // changes when the content does
+	path     string // below the root, with slashes
+	size     int64
+	modified int64 // in nanoseconds since 1970; 0 in an archive
 
 	image   bool // marked by listFiles
 	set     bool // so, too: it stands for a set of images
@@ -144,5 +145,16 @@ func openPlain(ctx context.Context, place string) (tree, error) {
 
 // comparePaths orders paths by their elements.
 func comparePaths(a, b string) int {
-	return slices.Compare(strings.Split(a, "/"), strings.Split(b, "/"))
+	for i := range min(len(a), len(b)) {
+		switch {
+		case a[i] == b[i]:
+		case a[i] == '/':
+			return -1
+		case b[i] == '/':
+			return 1
+		default:
+			return cmp.Compare(a[i], b[i])
+		}
+	}
+	return cmp.Compare(len(a), len(b))
 }

@@ -142,7 +142,7 @@ func (z *archiveTree) list(context.Context) ([]leaf, []imagefile.Refusal, error)
 	var out []leaf
 	for name, f := range z.files {
 		if rest, ok := strings.CutPrefix(name, z.root); ok {
-			out = append(out, leaf{path: rest, size: f.size, stamp: f.stamp})
+			out = append(out, leaf{path: rest, size: f.size})
 		}
 	}
 	slices.SortFunc(out, func(a, b leaf) int {

@@ -7,6 +7,7 @@ import (
 	"io"
 	"path"
 	"slices"
+	"sort"
 	"strings"
 
 	"pupil/augment/filetype"
@@ -21,7 +22,7 @@ type objects struct {
 	base   string // may be empty
 	file   string // set by single when the tree is one object
 
-	sizes map[string]int64 // set by list
+	listed []leaf // set by list
 }
 
 func (o *objects) single(ctx context.Context) (string, bool, error) {
@@ -61,8 +62,10 @@ func (o *objects) open(ctx context.Context, name string, offset, length int64) (
 }
 
 func (o *objects) read(ctx context.Context, name string, l bounded.Limit) (data []byte, err error) {
-	size, listed := o.sizes[name]
-	if !listed {
+	var size int64
+	if at, listed := sort.Find(len(o.listed), func(i int) int { return comparePaths(name, o.listed[i].path) }); listed {
+		size = o.listed[at].size
+	} else {
 		size, err = o.size(ctx, name)
 	}
 	var in io.ReadCloser
@@ -88,16 +91,15 @@ func (o *objects) list(ctx context.Context) ([]leaf, []imagefile.Refusal, error)
 	if err != nil {
 		return nil, nil, err
 	}
-	var out []leaf
-	o.sizes = make(map[string]int64, len(found))
+	out := make([]leaf, 0, len(found))
 	for _, x := range found {
 		name := strings.TrimPrefix(x.Key, prefix)
 		if !filetype.Within(name) {
-			o.sizes[name] = x.Size
-			out = append(out, leaf{path: name, size: x.Size, stamp: fmt.Sprint(x.Size, x.Modified.UnixNano())})
+			out = append(out, leaf{path: name, size: x.Size, modified: x.Modified.UnixNano()})
 		}
 	}
 	slices.SortFunc(out, func(a, b leaf) int { return comparePaths(a.path, b.path) })
+	o.listed = out
 	return out, refused, nil
 }
 

@@ -8,7 +8,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -85,7 +84,6 @@ func (f *folder) list(ctx context.Context) ([]leaf, []imagefile.Refusal, error) 
 	}
 	w := &walk{folder: f}
 	err = w.enter(ctx, "", []os.FileInfo{info})
-	slices.SortFunc(w.leaves, func(a, b leaf) int { return comparePaths(a.path, b.path) })
 	return w.leaves, w.refused, err
 }
 
@@ -101,7 +99,7 @@ func (w *walk) enter(ctx context.Context, prefix string, above []os.FileInfo) er
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	entries, err := os.ReadDir(w.folder.origin(prefix))
+	entries, err := sortedNames(w.folder.origin(prefix))
 	if err != nil {
 		if prefix == "" {
 			return err
@@ -109,15 +107,17 @@ func (w *walk) enter(ctx context.Context, prefix string, above []os.FileInfo) er
 		w.refuse(prefix, bare(err).Error())
 		return nil
 	}
-	for _, e := range entries {
-		if filetype.Leftover(e.Name()) {
+	for _, name := range entries {
+		if filetype.Leftover(name) {
 			continue
 		}
-		name := path.Join(prefix, e.Name())
+		if prefix != "" {
+			name = prefix + "/" + name
+		}
 		info, err := os.Stat(w.folder.origin(name))
 		switch {
 		case err != nil:
-			if isImage(name) || e.Type()&fs.ModeSymlink != 0 {
+			if isImage(name) || isLink(w.folder.origin(name)) {
 				w.refuse(name, bare(err).Error())
 			}
 		case info.IsDir():
@@ -127,12 +127,29 @@ func (w *walk) enter(ctx context.Context, prefix string, above []os.FileInfo) er
 				return err
 			}
 		case info.Mode().IsRegular():
-			w.leaves = append(w.leaves, leaf{path: name, size: info.Size(), stamp: fmt.Sprint(info.Size(), info.ModTime().UnixNano())})
+			w.leaves = append(w.leaves, leaf{path: name, size: info.Size(), modified: info.ModTime().UnixNano()})
 		case isImage(name):
 			w.refuse(name, "it is not a regular file")
 		}
 	}
 	return nil
+}
+
+// sortedNames is os.ReadDir in a third of the memory.
+func sortedNames(folder string) ([]string, error) {
+	f, err := os.Open(folder)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	names, err := f.Readdirnames(0)
+	slices.Sort(names)
+	return names, err
+}
+
+func isLink(name string) bool {
+	info, err := os.Lstat(name)
+	return err == nil && info.Mode()&fs.ModeSymlink != 0
 }
 
 func (w *walk) refuse(name, reason string) {
