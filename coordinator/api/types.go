@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"pupil/coordinator/cluster"
+	"pupil/coordinator/deadline"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
 	"pupil/internal/ops/phases"
@@ -162,6 +163,14 @@ type Submission struct {
 	Planning *phases.Timeline `json:"planning,omitempty"` // the client's phases, with which the run's timeline begins
 
 	Settings *[]string `json:"settings,omitempty"` // for the run's record; see wire.Record
+
+	Deadline *Deadline `json:"deadline,omitempty"` // nil: the job keeps its length, as it does after any later Resume
+}
+
+// Deadline has the coordinators change a job's length so that its run ends on time.
+type Deadline struct {
+	deadline.Plan         // without its End, since clocks differ
+	Seconds       float64 `json:"seconds"` // that the run has left, apart from its waits for workers
 }
 
 // Reason says why something is asked for.

@@ -14,7 +14,7 @@ import (
 
 // Command is something that has happened or was decided: Submit, Resume, Join, Lost, Draining, Leave, Preparing, Prepared, Planned,
 // Began, Measured, Noticed, Committed, Checkpointed, YieldRequested, Ended, StopRequested, Suspended, Concluded, Restarted,
-// TookOver, TokenAdded, TokenRemoved, Forgotten, Moved, ShardAssigned or Looked.
+// TookOver, TokenAdded, TokenRemoved, Forgotten, Moved, ShardAssigned, Looked, Retimed or Recorded.
 type Command interface {
 	kind() string
 	// apply checks everything before it changes anything.
@@ -150,6 +150,8 @@ var commands = []Command{
 	TokenRemoved{},
 	ShardAssigned{},
 	Looked{},
+	Retimed{},
+	Recorded{},
 }
 
 func decodeBody(e envelope) (Command, error) {

@@ -207,6 +207,7 @@ func decideRunning(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 	}
 	all := len(r.Endings) == len(r.Plan.Members)
 	disruption, overdue := s.disruption(r, now)
+	_, retiming := r.AwaitsLength()
 	switch {
 	case all && r.done():
 		return decideEnded(r)
@@ -219,6 +220,8 @@ func decideRunning(s *State, r *Run, p *pool, now time.Time, c Config) (Decision
 		return s.replan(r, p.eligible(r), s.spread(r), fmt.Sprintf("worker %s lacks the memory for its lanes", interrupted.Worker))
 	case interrupted != nil:
 		return s.replan(r, p.eligible(r), s.takeOver(r), fmt.Sprintf("worker %s was interrupted: %s", interrupted.Worker, interrupted.Error))
+	case retiming:
+		return r.await(time.Time{}), "the job is about to change its length"
 	case all:
 		return s.replan(r, p.eligible(r), s.spread(r), cmp.Or(r.Yielding, "the workers have ended after a step"))
 	case disruption != "" && r.Fruitless >= maxFailedGenerations && r.noProgress():
@@ -315,6 +318,9 @@ func (r *Run) await(until time.Time) Decision {
 
 // replan gives the run's lanes to workers again, or lets it wait when there are too few.
 func (s *State) replan(r *Run, ids []string, lanes func(int, []string, []Member) []Member, why string) (Decision, string) {
+	if r.Unrecorded {
+		return r.await(time.Time{}), "the job's new length is still to be written to its storage"
+	}
 	if !s.enough(r, ids) {
 		if len(ids) < r.MinWorkers {
 			why += "; " + ofWorkers(len(ids), r.MinWorkers, "is left", "are left")

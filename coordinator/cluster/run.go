@@ -73,7 +73,7 @@ func (r *Run) plan(p Plan, at time.Time) {
 		r.Position = max(0, p.Restore)
 	}
 	r.Plan, r.Losses, r.Endings, r.Blocked = &p, nil, nil, time.Time{}
-	r.Begun, r.Yielding, r.Handover, r.Evaluating = true, "", false, false
+	r.Begun, r.Yielding, r.Handover, r.Evaluating, r.Length = true, "", false, false, 0
 	if r.Phase == Waiting {
 		r.enter(Running, "", at)
 	}
@@ -286,7 +286,8 @@ type YieldRequested struct {
 	Run        string `json:"run"`
 	Generation uint64 `json:"generation"`
 	Reason     string `json:"reason"`
-	Handover   bool   `json:"handover"` // save a checkpoint: the run may be left without workers
+	Handover   bool   `json:"handover"`         // save a checkpoint: the run may be left without workers
+	Length     int    `json:"length,omitempty"` // with Handover: the steps that the job is to have afterwards, see Retimed; 0: the same
 }
 
 func (YieldRequested) kind() string { return "yield_requested" }
@@ -301,7 +302,7 @@ func (c YieldRequested) apply(s *State, at time.Time) error {
 	case c.Reason == "":
 		return refuse(ErrRefused, "generation %d shall end for no reason", c.Generation)
 	}
-	r.Yielding, r.Handover = c.Reason, c.Handover
+	r.Yielding, r.Handover, r.Length = c.Reason, c.Handover, c.Length
 	s.event(at, r.Run, "", "generation %d is to end after a step: %s", c.Generation, c.Reason)
 	return nil
 }

@@ -278,6 +278,12 @@ func (s *script) command(l line) cluster.Command {
 		}
 	case "stop":
 		return cluster.StopRequested{Run: first, Reason: l.rest()}
+	case "retime":
+		return cluster.YieldRequested{Run: run, Generation: generation, Reason: "to change its length", Handover: true, Length: l.number("steps", 0)}
+	case "retimed":
+		return cluster.Retimed{Run: run, Generation: generation, From: l.number("from", 0)}
+	case "recorded":
+		return cluster.Recorded{Run: run, Digest: l.text("digest", s.state.Run(run).Digest)}
 	case "restarted":
 		return cluster.Restarted{}
 	case "prepared":

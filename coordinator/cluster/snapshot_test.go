@@ -164,6 +164,8 @@ func FuzzDecodeCommand(f *testing.F) {
 		cluster.Noticed{},
 		cluster.Measured{},
 		cluster.YieldRequested{},
+		cluster.Retimed{},
+		cluster.Recorded{},
 		cluster.Suspended{},
 		cluster.Concluded{},
 		cluster.Restarted{},

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"pupil/coordinator/deadline"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
 	"pupil/internal/ops/phases"
@@ -53,7 +54,7 @@ func (p Phase) Over() bool { return p == Finished || p == Stopped || p == Failed
 // Submission is a run as the user gives it.
 type Submission struct {
 	Run        string    `json:"run"`         // name, unique
-	Spec       *job.Spec `json:"spec"`        // never changed
+	Spec       *job.Spec `json:"spec"`        // never changed, only replaced
 	Digest     string    `json:"digest"`      // of the spec
 	Storage    string    `json:"storage"`     // URL of the run's checkpoints and results
 	MinWorkers int       `json:"min_workers"` // with fewer the run waits; at least 1
@@ -75,6 +76,9 @@ type Submission struct {
 	Lease string `json:"lease,omitempty"`
 
 	Planning *phases.Timeline `json:"planning,omitempty"` // the client's phases, with which a new run's Timeline begins; not kept
+
+	// Deadline is kept by changing the job's length. Its End is put off by all the waiting in the run's Timeline. nil: the job stays as it is.
+	Deadline *deadline.Plan `json:"deadline,omitempty"`
 }
 
 // Run is a submitted job.
@@ -115,6 +119,9 @@ type Run struct {
 
 	Blocked          time.Time `json:"blocked,omitzero"`            // since when the newest generation only waits for its storage
 	UnsavedHandovers int       `json:"unsaved_handovers,omitempty"` // how often the run has lost its workers in that state, since its last checkpoint
+
+	Length     int  `json:"length,omitempty"`     // with Yielding: the steps that the job is to have from the next generation on; 0: the same
+	Unrecorded bool `json:"unrecorded,omitempty"` // the job has a length that the record in its storage lacks
 
 	Reprioritised bool `json:"reprioritised,omitempty"` // its priority has changed, so the order of submission may not explain who has the workers
 

@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"pupil/coordinator/cluster"
+	"pupil/coordinator/deadline"
 	"pupil/coordinator/plan"
-	"pupil/coordinator/plan/deadline"
 	"pupil/coordinator/run/local"
 	"pupil/internal/base/interrupt"
 	"pupil/internal/base/system"

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"unicode"
 
-	"pupil/coordinator/plan/deadline"
+	"pupil/coordinator/deadline"
 	"pupil/coordinator/plan/recipe"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/system"

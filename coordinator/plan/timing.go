@@ -104,7 +104,7 @@ func (p planner) reportTiming(t timing, overrides intent.Overrides) {
 func (p planner) fit(ctx context.Context, trial probe) (err error) {
 	r, began, step := trial.recipe, p.budget.spent(), stepTime{}
 	allowed := p.budget.share(2 * probeShare)
-	if p.ForCluster { // whose run keeps its length, however wrong the estimate
+	if p.ForCluster { // whose batch and exchange stay as they are, however wrong the estimate
 		allowed *= 2
 	}
 	hurried := func() bool {

@@ -90,6 +90,7 @@ func TestAPIPage(t *testing.T) {
 	}
 	for _, v := range []any{
 		api.Submission{},
+		api.Deadline{},
 		api.Reason{},
 		api.Lease{},
 		api.Status{},

@@ -38,7 +38,7 @@ func (s *server) setPriority(ctx context.Context, leader *control.Service, name 
 		return nil, refuse(api.Refused, fmt.Sprintf("run %s has finished, so it needs no workers and no priority", name))
 	}
 	text := fmt.Sprintf("its priority is now %d", priority)
-	if err := s.recordPriority(ctx, d.Run, priority); err != nil {
+	if err := s.amendRecord(ctx, name, d.Storage, func(r *wire.Record) { r.Queue.Priority = priority }); err != nil {
 		text += fmt.Sprintf(", but a restored cluster would find the former one in %s: %v", wire.RecordName, err)
 	}
 	if err := leader.Apply(ctx, cluster.Noticed{Run: name, Text: text, Priority: &priority}); err != nil {
@@ -47,13 +47,16 @@ func (s *server) setPriority(ctx context.Context, leader *control.Service, name 
 	return s.answerRun(name, leader)
 }
 
-func (s *server) recordPriority(ctx context.Context, run api.Run, priority int) error {
-	if err := s.mayWrite(ctx, run.Run, run.Storage); err != nil {
+// amendRecord changes the record in a run's storage.
+func (s *server) amendRecord(ctx context.Context, run, url string, change func(*wire.Record)) error {
+	if err := s.mayWrite(ctx, run, url); err != nil {
 		return err
 	}
+	s.amending.Lock()
+	defer s.amending.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, storagePatience)
 	defer cancel()
-	b, err := buckets.Open(ctx, run.Storage)
+	b, err := buckets.Open(ctx, url)
 	if err != nil {
 		return err
 	}
@@ -61,6 +64,6 @@ func (s *server) recordPriority(ctx context.Context, run api.Run, priority int) 
 	if err != nil {
 		return err
 	}
-	record.Queue.Priority = priority
+	change(record)
 	return put(ctx, b, *record)
 }

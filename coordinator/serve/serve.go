@@ -53,6 +53,7 @@ type server struct {
 	holders  holders
 	leases   *lease.Table
 	adding   sync.Mutex   // of two newcomers with one id, the second must see the first
+	amending sync.Mutex   // of two changes to a run's record, the second must see the first
 	moving   sync.RWMutex // nothing is written to the storage while it is moved
 	deleting sync.RWMutex // no run is submitted or resumed while one is deleted
 
@@ -245,6 +246,8 @@ func (s *server) term(ctx context.Context, lost <-chan struct{}) error {
 	}
 	s.leases.Reset()
 	chores.Go(func() { s.expireLeases(ctx, service) })
+	chores.Go(func() { s.keepDeadlines(ctx, service) })
+	chores.Go(func() { s.recordLengths(ctx, service) })
 	if !restored {
 		chores.Go(func() { s.restoreLater(ctx, service, known) })
 	}

@@ -174,6 +174,13 @@ func (s *server) submission(in api.Submission) (cluster.Submission, error) {
 	if in.Priority != nil {
 		sub.Priority = *in.Priority
 	}
+	if d := in.Deadline; d != nil {
+		if err := d.Check(); err != nil {
+			return none, refuse(api.Invalid, "deadline: "+err.Error())
+		}
+		sub.Deadline = &d.Plan
+		sub.Deadline.End = time.Now().UTC().Add(time.Duration(d.Seconds*float64(time.Second)) - waited(in.Planning))
+	}
 	return sub, cmp.Or(s.allowed(sub), s.sparesUploads(sub))
 }
 

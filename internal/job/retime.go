@@ -20,6 +20,19 @@ func (s *Spec) Retimed(n int) *Spec {
 	return &earlier
 }
 
+// WithLength returns the job with one more change of length: once some steps are done, it has so many in all.
+func (s *Spec) WithLength(after, steps int) *Spec {
+	later := *s
+	later.Retime = Retime{append(slices.Clip(s.Retime.After), float64(after)), append(slices.Clip(s.Retime.Steps), float64(steps))}
+	return &later
+}
+
+// Follows reports whether the job is an earlier one with further changes of length.
+func (s *Spec) Follows(earlier *Spec) bool {
+	n := len(earlier.Retime.After)
+	return n < min(len(s.Retime.After), len(s.Retime.Steps)) && s.Retimed(n).Digest() == earlier.Digest()
+}
+
 // Continues reports whether the job can go on from a checkpoint of the job with some digest. It can if the two differ only by changes of length
 // that come later.
 func (s *Spec) Continues(digest string, step int) bool {

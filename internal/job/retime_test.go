@@ -18,6 +18,18 @@ epochs: 10
 retime: {after: [20, 50], steps: [300, 200]}
 `
 
+func TestFollows(t *testing.T) {
+	first := &job.Spec{Steps: 100}
+	second := first.WithLength(10, 50)
+	third := second.WithLength(20, 60)
+	if !second.Follows(first) || !third.Follows(first) || !third.Follows(second) {
+		t.Error("a job with a later change of length does not follow the earlier one")
+	}
+	if first.Follows(first) || second.Follows(third) || third.Follows(first.WithLength(10, 51)) || second.Follows(&job.Spec{Steps: 101}) {
+		t.Error("a job follows itself, a later one or another one")
+	}
+}
+
 func TestContinues(t *testing.T) {
 	s, err := job.Decode([]byte(retimedJob), "job.yaml", nil)
 	if err != nil {

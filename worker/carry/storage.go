@@ -36,7 +36,7 @@ func (t *Trainer) openStorage(ctx context.Context, url string, spec *job.Spec) (
 		return nil, nil, fmt.Errorf("it does not see the run's storage, %s: there is no %s; %s", bucket.URL(), wire.RecordName, shareAdvice)
 	case err != nil:
 		return nil, nil, fmt.Errorf("storage of the run: %w", err)
-	case record.Spec.Digest() != spec.Digest():
+	case record.Spec.Digest() != spec.Digest() && !record.Spec.Follows(spec): // a worker may prepare for a run while its length changes
 		return nil, nil, fmt.Errorf("it does not see the run's storage: its own %s has another job, %s; %s", bucket.URL(), record.Job, shareAdvice)
 	}
 	return bucket, record, nil

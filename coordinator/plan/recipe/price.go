@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"pupil/coordinator/plan/deadline"
+	"pupil/coordinator/deadline"
 	"pupil/coordinator/plan/threshold"
 	"pupil/internal/job"
 )

@@ -17,7 +17,7 @@ import (
 
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/control"
-	"pupil/coordinator/plan/deadline"
+	"pupil/coordinator/deadline"
 	"pupil/coordinator/raftlog"
 	"pupil/coordinator/stage"
 	"pupil/internal/base/pause"

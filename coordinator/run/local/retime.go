@@ -1,18 +1,12 @@
 package local
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
-	"fmt"
-	"os"
-	"slices"
 	"sync"
 	"time"
 
-	"pupil/coordinator/plan/deadline"
-	"pupil/internal/base/disk"
+	"pupil/coordinator/deadline"
 	"pupil/internal/base/pause"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
@@ -80,20 +74,19 @@ func (p *pacer) cutFrom(steps int) int {
 // retime resumes a run that the pacer has stopped after a step. The job file changes first, since a run can be resumed with a job that is ahead of its record.
 func (e *execution) retime(ctx context.Context, step int) error {
 	if from, to := e.pacer.change(step); from != to {
-		spec := *e.config.Spec
-		spec.Retime = job.Retime{After: append(slices.Clip(spec.Retime.After), float64(step)), Steps: append(slices.Clip(spec.Retime.Steps), float64(to))}
-		if err := writeRetime(e.config.JobFile, spec.Retime); err != nil {
+		spec := e.config.Spec.WithLength(step, to)
+		if err := deadline.Record(e.config.JobFile, spec.Retime); err != nil {
 			return err
 		}
 		record, err := e.place.record(ctx)
 		if err != nil {
 			return err
 		}
-		e.config.Spec, record.Spec, record.Digest = &spec, &spec, spec.Digest()
+		e.config.Spec, record.Spec, record.Digest = spec, spec, spec.Digest()
 		if err := e.place.put(ctx, wire.RecordName, record); err != nil {
 			return err
 		}
-		text := fmt.Sprintf("at the current speed, the time is enough for %d steps instead of %d; the job file records the change", to, from)
+		text := deadline.Announce(from, to) + "; the job file records the change"
 		if e.pacer.cutFrom(to) > 0 {
 			e.config.Display.Notice(text)
 		} else {
@@ -107,19 +100,6 @@ func (e *execution) retime(ctx context.Context, step int) error {
 	}
 	sub.Restore, sub.RestoreKernel = newest.Step, newest.Kernel
 	return e.service.Resume(ctx, sub)
-}
-
-// writeRetime replaces the last section of a job file that the planner has just made.
-func writeRetime(file string, r job.Retime) error {
-	const heading = "retime: # the length was changed during the run, to end on time; remove this section if you change steps or epochs\n"
-	data, err := os.ReadFile(file)
-	if err != nil {
-		return err
-	}
-	data, _, _ = bytes.Cut(data, []byte(heading))
-	after, _ := json.Marshal(r.After) // integers always marshal, and JSON is YAML
-	steps, _ := json.Marshal(r.Steps)
-	return disk.Write(file, 0o644, disk.Bytes(fmt.Appendf(data, "%s  after: %s\n  steps: %s\n", heading, after, steps)))
 }
 
 // continuedBy reports whether a job differs from the run's, which has some digest, only by changes of length after the newest checkpoint.

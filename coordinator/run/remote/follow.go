@@ -1,11 +1,13 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
+	"pupil/coordinator/deadline"
 	"pupil/coordinator/run/local"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
@@ -16,7 +18,9 @@ import (
 func (c Client) Follow(ctx context.Context, name string) (*api.Run, error) {
 	display := c.Display()
 	defer display.Close()
-	said, step, look := "", 0, local.LookProgress{}
+	said, look := "", local.LookProgress{}
+	var timed api.Run // as it stood when a step was last shown
+	var digest string // of the job whose length that had; a cooldown shortens a run without changing its job
 	last, err := c.API.Follow(ctx, name, func(r *api.Run) {
 		text := fmt.Sprintf("%s is %s", name, r.Phase)
 		if r.Reason != "" {
@@ -38,8 +42,12 @@ func (c Client) Follow(ctx context.Context, name string) (*api.Run, error) {
 			return
 		}
 		look.Report(r.Look, display)
-		if r.StepSeconds > 0 && r.Step > step && !r.Phase.Over() {
-			step = r.Step
+		if r.StepSeconds > 0 && r.Step > timed.Step && !r.Phase.Over() {
+			if digest != "" && r.Total != timed.Total && r.Digest != digest {
+				display.Notice(deadline.Announce(timed.Total, r.Total))
+				digest = r.Digest
+			}
+			timed, digest = *r, cmp.Or(digest, r.Digest)
 			display.Progress(r.Report())
 		}
 	})

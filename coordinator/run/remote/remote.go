@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"pupil/coordinator/api"
+	"pupil/coordinator/deadline"
 	"pupil/coordinator/run/local"
 	"pupil/internal/ops/phases"
 	"pupil/internal/task"
@@ -30,8 +31,9 @@ type Client struct {
 	Meter   func(what, unit string) task.Progress
 	Display func() local.Display // for each run that is followed, and closed at its end
 
-	watch *phases.Stopwatch // of the job that the client plans; may be nil
-	lease *lease            // nil: the client is neither planning nor submitting a job
+	watch    *phases.Stopwatch // of the job that the client plans; may be nil
+	deadline *deadline.Plan    // of that job; nil: its run keeps its length
+	lease    *lease            // nil: the client is neither planning nor submitting a job
 }
 
 // Results returns the part of a run's storage that the coordinators serve to its user.

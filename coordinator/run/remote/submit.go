@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/plan"
 	"pupil/coordinator/plan/settings"
 	"pupil/coordinator/run/upload"
 	"pupil/coordinator/stage"
+	"pupil/internal/base/pause"
 	"pupil/internal/base/usage"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
@@ -36,6 +38,10 @@ func (c Client) SubmitPlanned(ctx context.Context, name string, spec *job.Spec, 
 	in := api.Submission{Run: name, Spec: spec, Evaluate: true, Settings: flags.Recorded()}
 	if made != nil {
 		in.MaxWorkers, in.ExtractOnAll = made.MaxWorkers, true
+	}
+	if d := c.deadline; d != nil { // the uploads are left out of the minutes, as downloads are
+		in.Deadline = &api.Deadline{Plan: *d, Seconds: d.End.Sub(pause.Now()).Seconds()}
+		in.Deadline.End = time.Time{}
 	}
 	if record, err := wire.ReadRecord(ctx, c.Results(name)); err == nil {
 		in.Resume = record.Digest == spec.Digest() // also if the cluster no longer lists it

@@ -12,6 +12,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
+	"pupil/coordinator/deadline"
 	"pupil/coordinator/plan"
 	"pupil/coordinator/plan/settings"
 	"pupil/coordinator/run/project"
@@ -126,10 +127,16 @@ func (t *Training) Complete(ctx context.Context, client Client) (*evaluate.Summa
 	if err != nil {
 		return nil, err
 	}
+	if spec, err = t.adoptLength(ctx, spec, known); err != nil {
+		return nil, err
+	}
 	if err := t.submit(ctx, spec, known); err != nil {
 		return nil, err
 	}
 	if _, err := t.client.Await(ctx, t.name); err != nil {
+		return nil, err
+	}
+	if spec, err = t.adoptLength(ctx, spec, nil); err != nil {
 		return nil, err
 	}
 	if InBucket(folder) { // whose readers do not have this machine's files
@@ -140,6 +147,26 @@ func (t *Training) Complete(ctx context.Context, client Client) (*evaluate.Summa
 		return nil, err
 	}
 	return s, t.recordLeftOut(ctx, results)
+}
+
+// adoptLength returns the job with the changes of length that its run has made, and adds them to the job file. Without known, it reads the run's record.
+func (t *Training) adoptLength(ctx context.Context, spec *job.Spec, known *api.Detail) (*job.Spec, error) {
+	var there *job.Spec
+	if known != nil {
+		there = known.Spec
+	} else if record, err := wire.ReadRecord(ctx, t.client.Results(t.name)); err == nil {
+		there = record.Spec
+	} else if !errors.Is(err, storage.ErrNotFound) {
+		return nil, err
+	}
+	if there == nil || !there.Follows(spec) {
+		return spec, nil
+	}
+	adopted := *spec
+	if adopted.Retime = there.Retime; t.project.Made == nil {
+		return &adopted, nil
+	}
+	return &adopted, deadline.Record(t.project.JobFile(), adopted.Retime)
 }
 
 // recordLeftOut notes the images that the run could not pack. The plan knew only of those in its sample.
@@ -212,6 +239,7 @@ func (t *Training) make(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	t.client.deadline = made.Deadline
 	return t.project.Commit(made)
 }
 

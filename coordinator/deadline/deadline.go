@@ -4,6 +4,7 @@
 package deadline
 
 import (
+	"errors"
 	"math"
 	"time"
 
@@ -12,16 +13,24 @@ import (
 
 // Plan is what the planner knows of a run's time.
 type Plan struct {
-	End    time.Time     // by which the student should be finished
-	Budget time.Duration // of the whole command
-	Most   int           // steps, beyond which more are not known to help
+	End    time.Time     `json:"end,omitzero"` // by which the student should be finished
+	Budget time.Duration `json:"budget_ns"`    // of the whole command
+	Most   int           `json:"most_steps"`   // beyond which more are not known to help
 
-	Evaluation float64 // steps that take as long as all that follows the last one
+	Evaluation float64 `json:"evaluation_steps"` // that take as long as all that follows the last one
 
 	// The end of the run, in which its length cannot change:
-	Closing      float64 // a share of the steps
-	ClosingSteps int     // and so many more
-	Rounding     float64 // the share of the steps that round to integers, which takes twice as long
+	Closing      float64 `json:"closing"`       // a share of the steps
+	ClosingSteps int     `json:"closing_steps"` // and so many more
+	Rounding     float64 `json:"rounding"`      // the share of the steps that round to integers, which takes twice as long
+}
+
+// Check returns an error unless the plan's numbers are in their ranges.
+func (p Plan) Check() error {
+	if p.Budget <= 0 || p.Closing >= 1 || min(float64(p.Most), p.Evaluation, p.Closing, float64(p.ClosingSteps), p.Rounding) < 0 {
+		return errors.New("budget_ns must be positive, closing below 1, and no other number negative")
+	}
+	return nil
 }
 
 const (

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"pupil/coordinator/plan/deadline"
+	"pupil/coordinator/deadline"
 	"pupil/internal/job/wire"
 )
 
