@@ -1,11 +1,15 @@
 package masks
 
-import "pupil/internal/task"
+import (
+	"sort"
+
+	"pupil/internal/task"
+)
 
 // Decode returns the class of each pixel of the image, row by row. It is the first of the largest logits after bilinear interpolation, as in PyTorch
 // without align_corners.
 //
-// Logits are linear between two cells, so a class that wins at both wins all the way. Only pixels at the borders of classes are computed.
+// Logits are linear between two cells, so a class that wins at two places there wins all the way. The borders of classes are found by bisection.
 func Decode(m *task.Map) []uint8 {
 	pixels, _ := decode(m)
 	return pixels
@@ -23,6 +27,10 @@ func decode(m *task.Map) (pixels []uint8, areas [256]int) {
 	}
 	pixels = make([]uint8, m.Width*m.Height)
 	line, winners, logits := make([]float32, m.Columns*n), make([]uint8, m.Columns), make([]float32, n)
+	classAt := func(x int) uint8 {
+		columns[x].mix(logits, line)
+		return largest(logits)
+	}
 	for y := range m.Height {
 		locate(y, m.Height, m.Rows).mix(line, m.Values)
 		for column := range winners {
@@ -41,10 +49,11 @@ func decode(m *task.Map) (pixels []uint8, areas [256]int) {
 				run = ends[column-1]
 			}
 			fill(out[x:run], class)
-			for areas[class], x = areas[class]+run-x, run; x < ends[column]; x++ {
-				columns[x].mix(logits, line)
-				out[x] = largest(logits)
-				areas[out[x]]++
+			for areas[class], x = areas[class]+run-x, run; x < ends[column]; {
+				class := classAt(x)
+				length := 1 + sort.Search(ends[column]-x-1, func(i int) bool { return classAt(x+1+i) != class })
+				fill(out[x:][:length], class)
+				areas[class], x = areas[class]+length, x+length
 			}
 		}
 	}
@@ -83,10 +92,10 @@ func (b between) mix(out, matrix []float32) {
 }
 
 func largest(logits []float32) uint8 {
-	best := 0
+	best, top := 0, logits[0]
 	for k, z := range logits {
-		if z > logits[best] {
-			best = k
+		if z > top {
+			best, top = k, z
 		}
 	}
 	return uint8(best)

@@ -31,7 +31,7 @@ func interpolated(m *task.Map, x, y, class int) (z float64) {
 }
 
 func TestPixelsHaveTheLargestInterpolatedLogit(t *testing.T) {
-	for _, size := range [][2]int{{53, 31}, {7, 5}, {3, 2}, {1, 40}} {
+	for _, size := range [][2]int{{400, 23}, {53, 31}, {7, 5}, {3, 2}, {1, 40}} {
 		m, r := &task.Map{Rows: 5, Columns: 7, Channels: 3, Width: size[0], Height: size[1]}, random.New(random.PurposeTest)
 		for range 5 * 7 * 3 {
 			m.Values = append(m.Values, float32(r.Normal()))
