@@ -82,7 +82,7 @@ class Command:
             for line in self.process.stderr:
                 try:
                     message = dict(json.loads(line))
-                except (ValueError, TypeError):
+                except ValueError, TypeError:
                     message = {"error": line.decode(errors="replace")}  # as of a crash
                 text = str(message.get("text", ""))
                 if until and until in text:

@@ -155,7 +155,7 @@ class Identity(Prediction):
     """The nearest identities, with their cosine similarities."""
     box: tuple[float, ...] | None
     """Of a face: left, top, right and bottom."""
-    faces: list["Identity"]
+    faces: list[Identity]
     """Each face in the photograph, the largest first. That one is also the answer for the whole."""
 
     def _draw(self, image: PIL.Image.Image, scale: float) -> PIL.Image.Image:

@@ -6,12 +6,8 @@ import inspect
 import re
 import shlex
 from collections.abc import Callable, Collection
-from typing import ParamSpec, TypeVar
 
 from . import _coordinator, _worker
-
-P = ParamSpec("P")
-R = TypeVar("R")
 
 # What users of other libraries try, and what to give instead.
 INSTEAD = {
@@ -85,7 +81,7 @@ def translate(message: str) -> str:
         if found["whole"]:
             try:
                 return "  " * found[0].startswith(" ") + call(found["whole"], shlex.split(found["line"]))
-            except (ValueError, IndexError):  # the line is no command after all
+            except ValueError, IndexError:  # the line is no command after all
                 return found[0]
         if found["flag"]:
             return argument(found["flag"], found["value"])
@@ -100,7 +96,7 @@ def unknown(keyword: str, known: Collection[str]) -> TypeError:
     return TypeError("; ".join([f"there is no keyword {keyword!r}", *hints]))
 
 
-def hinted(function: Callable[P, R]) -> Callable[P, R]:
+def hinted[**P, R](function: Callable[P, R]) -> Callable[P, R]:
     """Makes a function with fixed keywords explain an unknown one, as those with flags do."""
     known = inspect.signature(function).parameters
 
