@@ -61,6 +61,9 @@ var formats = []format{
 	{"PNM", []string{"P2", "P3", "P5", "P6"}, netpbm.DecodeConfig, netpbm.Decode},
 }
 
+// uncompressed are the shortcuts for files that hold their pixels as they are, by the format's name. They return nil for its other files.
+var uncompressed = map[string]func(data []byte) (pix []byte, channels int){"BMP": bmp.Pixels, "PNM": netpbm.Pixels}
+
 // Decode returns an encoded image with 1 (grey) or 3 (RGB) channels. It reads PNG, JPEG, BMP, TIFF, WebP, PGM, PPM and the first
 // frame of a GIF, of any depth and colour model that Go's decoders read; 16 bits become 8, transparent pixels are
 // blended over mid-grey (128), RGB becomes grey by its luma. The EXIF orientation of a JPEG, PNG, WebP or TIFF is
@@ -120,6 +123,11 @@ func (f format) read(data []byte, channels int, t toneMap, most int, by Decoding
 			return nil, false, err
 		}
 		return t.image(r).Convert(channels).upright(turn), true, nil
+	}
+	if pixels := uncompressed[f.name]; pixels != nil {
+		if pix, stored := pixels(data); pix != nil {
+			return (&Image{c.Width, c.Height, stored, pix}).Convert(channels), true, nil
+		}
 	}
 	decoded, err := f.decode(bytes.NewBuffer(data))
 	if err != nil {

@@ -66,6 +66,30 @@ func DecodeConfig(r io.Reader) (image.Config, error) {
 	return c, err
 }
 
+// Pixels returns the RGB values of a whole file with 24 bits for each pixel, from the top row down, and their 3 channels. For other files it returns nil.
+// It is Decode without the detour through RGBA.
+func Pixels(data []byte) (pix []byte, channels int) {
+	h, _ := unusual(data)
+	if _, err := xbmp.DecodeConfig(bytes.NewReader(data)); err != nil || h.depth != 24 || h.width < 1 {
+		return nil, 0
+	}
+	rows, stride := data[h.offset:], (3*h.width+3)&^3
+	if len(rows)/stride < h.height {
+		return nil, 0
+	}
+	pix = make([]byte, 3*h.width*h.height)
+	for y := range h.height {
+		to, from := pix[3*h.width*y:][:3*h.width], rows[stride*(h.height-1-y):]
+		if h.down {
+			from = rows[stride*y:]
+		}
+		for from = from[:len(to)]; len(to) >= 3 && len(from) >= 3; to, from = to[3:], from[3:] {
+			to[0], to[1], to[2] = from[2], from[1], from[0]
+		}
+	}
+	return pix, 3
+}
+
 // Decode reads an image, whose size the caller has checked.
 func Decode(r io.Reader) (image.Image, error) {
 	data, err := bounded.Rest(r)

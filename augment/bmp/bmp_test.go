@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"image"
+	"slices"
 	"strings"
 	"testing"
 
@@ -102,13 +103,27 @@ func FuzzDecode(f *testing.F) {
 	f.Add(file(4, 2, 8, 1, palette, "\x04\x01\x00\x00\x00\x03\x02\x00\x01\x00\x01\x02\x00\x01"))
 	f.Add(file(5, 1, 4, 2, palette, "\x00\x05\x12\x01\x20\x00\x00\x01"))
 	f.Add(file(3, 1, 16, 3, "\x00\xf8\x00\x00\xe0\x07\x00\x00\x1f\x00\x00\x00", "\x00\xf8\xff\xff\xe0\x07\x00\x00"))
+	for _, height := range []int32{2, -2, 3} {
+		f.Add(file(2, height, 24, 0, "", "abcdef..ghijkl.."))
+	}
+	f.Add(file(1, 1, 24, 0, palette, "abc."))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		c, err := bmp.DecodeConfig(bytes.NewReader(data))
 		if err != nil || c.Width > 1<<10 || c.Height > 1<<10 {
 			return // the caller checks the size
 		}
-		if m, err := bmp.Decode(bytes.NewReader(data)); err == nil && (m.Bounds().Dx() != c.Width || m.Bounds().Dy() != c.Height) {
+		m, err := bmp.Decode(bytes.NewReader(data))
+		if err == nil && (m.Bounds().Dx() != c.Width || m.Bounds().Dy() != c.Height) {
 			t.Errorf("%v, and the header says %d x %d", m.Bounds(), c.Width, c.Height)
+		}
+		var want []byte
+		if err == nil && data[28] == 24 {
+			for pixel := range slices.Chunk(m.(*image.RGBA).Pix, 4) {
+				want = append(want, pixel[:3]...)
+			}
+		}
+		if got, _ := bmp.Pixels(data); !bytes.Equal(got, want) {
+			t.Errorf("the pixels are %q, and Decode gives %q", got, want)
 		}
 	})
 }

@@ -7,6 +7,7 @@ package netpbm
 
 import (
 	"bufio"
+	"bytes"
 	"errors"
 	"fmt"
 	"image"
@@ -81,6 +82,22 @@ func Decode(r io.Reader) (image.Image, error) {
 		out, pix = i, i.Pix
 	}
 	return out, fill(pix, h.largest, wide, alpha, next)
+}
+
+// Pixels returns a copy of the values of a whole raw file whose largest value is 255, and how many channels they have. For other files it returns nil.
+// This is how programs hand over a camera's frames, so it skips the work of Decode.
+func Pixels(data []byte) (pix []byte, channels int) {
+	rest := bytes.NewReader(data)
+	in := bufio.NewReader(rest)
+	h, err := readHeader(in)
+	if channels = 1; h.coloured() {
+		channels = 3
+	}
+	left, size := in.Buffered()+rest.Len(), h.width*h.height*channels
+	if err != nil || h.plain() || h.largest != 255 || left < size {
+		return nil, 0
+	}
+	return bytes.Clone(data[len(data)-left:][:size]), channels
 }
 
 // fill sets the samples of an image; with alpha every fourth is opaque.

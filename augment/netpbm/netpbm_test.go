@@ -61,16 +61,39 @@ func TestDecodeRefuses(t *testing.T) {
 
 func FuzzDecode(f *testing.F) {
 	f.Add([]byte("P5\n2 1\n255\n\x00\xff"))
+	f.Add([]byte("P6 1 2 255 abcdefg"))
 	f.Add([]byte("P3 2 1 255 1 2 3\n# x\n255 0 128"))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		c, err := netpbm.DecodeConfig(bytes.NewReader(data))
 		if err != nil || c.Width*c.Height > 1<<20 {
 			return // Decode takes the memory that the header asks for; its callers check that first
 		}
-		if m, err := netpbm.Decode(bytes.NewReader(data)); err == nil && m.Bounds().Dx() != c.Width {
+		m, err := netpbm.Decode(bytes.NewReader(data))
+		if err == nil && m.Bounds().Dx() != c.Width {
 			t.Errorf("%v, config %+v", m.Bounds(), c)
 		}
+		pix, channels := netpbm.Pixels(data)
+		for i, v := range pix {
+			if err != nil {
+				t.Fatalf("there are pixels, but Decode says: %v", err)
+			}
+			r, g, b, _ := m.At(i/channels%c.Width, i/channels/c.Width).RGBA()
+			if want := []uint32{r, g, b}[i%channels]; uint32(v)*0x101 != want {
+				t.Fatalf("value %d is %d, and Decode gives %d", i, v, want>>8)
+			}
+		}
 	})
+}
+
+func TestPixelsOfWholeRawBytesOnly(t *testing.T) {
+	for data, want := range map[string]string{
+		"P6 2 1 255 abcdef": "abcdef", "P5 # note\n2 1 255\n abc": " a",
+		"P6 2 1 255 abcde": "", "P5 2 1 254 ab": "", "P5 1 1 65535 ab": "", "P2 2 1 255 1 2": "", "P5 2": "",
+	} {
+		if got, _ := netpbm.Pixels([]byte(data)); string(got) != want {
+			t.Errorf("%q has the pixels %q, want %q", data, got, want)
+		}
+	}
 }
 
 func Example() {

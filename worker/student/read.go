@@ -11,6 +11,7 @@ import (
 	"image/png"
 	"io"
 	"io/fs"
+	"slices"
 
 	"pupil/augment"
 	"pupil/internal/base/bounded"
@@ -18,7 +19,7 @@ import (
 	"pupil/internal/data/imagefile"
 )
 
-// Decoded lets an image take the place of a file, in a batch or for its features. It reads as a PNG without compression.
+// Decoded lets an image take the place of a file, in a batch or for its features. It reads as a PPM, or as a PNG without compression.
 func Decoded(img image.Image) io.Reader { return &decoded{img: img} }
 
 type decoded struct {
@@ -37,7 +38,7 @@ func (d *decoded) Read(p []byte) (int, error) {
 	return d.file.Read(p)
 }
 
-// encode returns a PNG of an image with a limited number of pixels. So transparency and 16 bits are treated as in any file.
+// encode returns a file of an image with a limited number of pixels. So transparency and 16 bits are treated as in any file.
 func encode(img image.Image, most int) ([]byte, error) {
 	if img == nil || img.Bounds().Empty() {
 		return nil, errors.New("it has no pixels")
@@ -47,15 +48,32 @@ func encode(img image.Image, most int) ([]byte, error) {
 		return nil, fmt.Errorf("%w: %d x %d pixels; make it smaller", augment.ErrTooLarge, size.X, size.Y)
 	}
 	switch img.ColorModel() {
-	case color.YCbCrModel, color.NYCbCrAModel, color.CMYKModel: // The encoder would give these 16 bits, and take long.
+	case color.YCbCrModel, color.NYCbCrAModel, color.CMYKModel: // The encoder of PNG would give these 16 bits.
 		rgba := image.NewRGBA(img.Bounds())
 		draw.Draw(rgba, rgba.Rect, img, rgba.Rect.Min, draw.Src)
 		img = rgba
 	}
+	if nrgba, ok := img.(*image.NRGBA); ok && nrgba.Opaque() {
+		return ppm((*image.RGBA)(nrgba)), nil
+	}
+	if rgba, ok := img.(*image.RGBA); ok && rgba.Opaque() {
+		return ppm(rgba), nil
+	}
 	var file bytes.Buffer
-	file.Grow(3*size.X*size.Y + size.X*size.Y/64 + 4096) // enough for RGB
 	err := (&png.Encoder{CompressionLevel: png.NoCompression}).Encode(&file, img)
 	return file.Bytes(), err
+}
+
+// ppm returns the file of an opaque image that is quickest to write and to read.
+func ppm(img *image.RGBA) []byte {
+	size := img.Rect.Size()
+	file := slices.Grow(fmt.Appendf(nil, "P6 %d %d 255\n", size.X, size.Y), 3*size.X*size.Y)
+	for y := range size.Y {
+		for row := img.Pix[y*img.Stride:][:4*size.X]; len(row) >= 4; row = row[4:] {
+			file = append(file, row[0], row[1], row[2])
+		}
+	}
+	return file
 }
 
 // read returns an image's bytes, in a format that the decoders know.

@@ -116,12 +116,16 @@ func TestEveryFormOfAnImageGetsOneAnswer(t *testing.T) {
 	file := testfile.PNG(t, grey)
 	rgba, ycc := image.NewRGBA(grey.Rect), image.NewYCbCr(grey.Rect, image.YCbCrSubsampleRatio444)
 	draw.Draw(rgba, rgba.Rect, grey, grey.Rect.Min, draw.Src)
+	larger := image.NewRGBA(grey.Rect.Inset(-3))
+	draw.Draw(larger, grey.Rect, grey, grey.Rect.Min, draw.Src)
 	ycc.Y, ycc.Cb, ycc.Cr = grey.Pix, bytes.Repeat([]byte{128}, len(ycc.Cb)), bytes.Repeat([]byte{128}, len(ycc.Cr))
 	want := predict(t, model, bytes.NewReader(file))
 	for name, form := range map[string]io.Reader{
 		"stream":  iotest.OneByteReader(bytes.NewReader(file)),
 		"grey":    student.Decoded(grey),
 		"RGBA":    student.Decoded(rgba),
+		"NRGBA":   student.Decoded((*image.NRGBA)(rgba)),
+		"cut out": student.Decoded(larger.SubImage(grey.Rect)),
 		"YCbCr":   student.Decoded(ycc),
 		"wrapped": io.MultiReader(student.Decoded(grey)),
 	} {
