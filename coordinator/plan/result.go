@@ -116,11 +116,16 @@ func (p planner) result(d draft, timed timing, spec *job.Spec) *Result {
 	if !p.Faces { // else pupil check, which shows the findings, would see other images
 		r.Checked, r.Findings, r.Faults = d.findings.Pictures, d.findings.Highlights(), d.findings.Faults()
 	}
-	if p.Inclusive && !p.budget.open() && d.asked.Overrides.OnlyViews() {
+	if p.retimes(d) {
 		r.Deadline = timed.recipe.Deadline(p.budget.end())
 	}
 	if u := d.survey.update; u != nil {
 		r.Update, r.OldTeacherShare = &u.changes, u.parent.TeacherShare()
 	}
 	return r
+}
+
+// retimes reports whether the job's run may change its length to end on time.
+func (p planner) retimes(d draft) bool {
+	return p.Inclusive && !p.budget.open() && d.asked.Overrides.OnlyViews()
 }

@@ -100,8 +100,9 @@ func (p planner) reportTiming(t timing, overrides intent.Overrides) {
 }
 
 // fit shares the job among the machines, and gives it the best rung of its ladder and its length. Once the probes have used up their time, a lower rung's
-// speed is estimated instead of measured.
+// speed is estimated instead of measured. So is that of a near rung on a cluster, where a probe takes long and the run's length makes up for a small error.
 func (p planner) fit(ctx context.Context, trial probe) (err error) {
+	const near = 0.7 // of the seconds that were timed
 	r, began, step := trial.recipe, p.budget.spent(), stepTime{}
 	allowed := p.budget.share(2 * probeShare)
 	if p.ForCluster { // whose batch and exchange stay as they are, however wrong the estimate
@@ -129,7 +130,11 @@ func (p planner) fit(ctx context.Context, trial probe) (err error) {
 			p.executor.calibrate(ctx, trial, step)
 		}
 		r.Allow(trial.draft.left())
-		step.seconds, retime = r.Descend(step.seconds, step.teacher)
+		timed := step.seconds
+		step.seconds, retime = r.Descend(timed, step.teacher)
+		if p.executor.speed().measured && p.retimes(trial.draft) && step.seconds > near*timed {
+			break
+		}
 	}
 	return ctx.Err()
 }
