@@ -12,6 +12,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/dash"
+	"pupil/coordinator/deadline"
 	"pupil/coordinator/serve"
 	"pupil/internal/tools/testfile"
 	"pupil/storage/served"
@@ -91,6 +92,7 @@ func TestAPIPage(t *testing.T) {
 	for _, v := range []any{
 		api.Submission{},
 		api.Deadline{},
+		deadline.Plan{},
 		api.Reason{},
 		api.Lease{},
 		api.Status{},
