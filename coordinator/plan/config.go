@@ -90,6 +90,9 @@ type Config struct {
 	// Extract runs a job with teacher.report on the cluster, and returns its run's storage. If it is set, this machine runs no network that the workers can.
 	Extract func(ctx context.Context, spec *job.Spec, progress func(done, total int)) (storage.Bucket, error)
 
+	// ExtractAhead is Extract without any message, for another goroutine than the planner's. The two are never called at once. nil: the teacher gets no head start.
+	ExtractAhead func(ctx context.Context, spec *job.Spec, progress func(done, total int)) (storage.Bucket, error) `json:"-"`
+
 	// FindFaces has the Workers find the faces in the first images of a round, and returns how many images that was. nil: this machine finds them.
 	FindFaces func(context.Context, FaceRound) (images int, err error) `json:"-"`
 

@@ -35,6 +35,8 @@ type executor struct {
 	outdated bool // the cluster takes no part in the trials
 	measured bool // as in speed
 
+	ahead *headStart // nil: the teacher has had none
+
 	counted bool   // the user has been told of the sample
 	tried   int    // the labelled images that each trial takes; 0: no trial has run
 	packed  string // identifies the images in the trialFolder
@@ -101,6 +103,7 @@ func (c *executor) extractSample(ctx context.Context, d draft, o extract.Options
 	}
 	result, err := extract.ReadReport(ctx, run, t)
 	if s := c.speed(); err == nil {
+		c.ahead.restorePace(o, &result.Look)
 		result.Seconds *= float64(s.machines.Threads) / float64(s.cores) // from a worker's seconds to this machine's
 	}
 	return result, err

@@ -57,6 +57,7 @@ func (p planner) plan(ctx context.Context) (_ *Result, err error) {
 	}
 	found, err := p.takeSurvey(ctx)
 	defer found.close()
+	defer p.executor.ahead.stop()
 	if err != nil {
 		return nil, err
 	}
@@ -81,6 +82,7 @@ func (p planner) plan(ctx context.Context) (_ *Result, err error) {
 		func() { d.student, err = p.limitDetector(d) },
 		func() { d.student, err = p.tryStart(ctx, d) },
 		func() { d.student, err = p.suitChip(ctx, d) })
+	p.executor.ahead.stop()
 	for err == nil {
 		run(phases.Trials,
 			func() { d.teacher, err = teachers.choose(ctx, d) },

@@ -62,7 +62,9 @@ func (s *script) note(format string, args ...any) {
 // plan makes a job on the scripted machine.
 func (s *script) plan(c Config) (*Result, error) {
 	c.Notice, c.Detail = func(text string) { s.note("%s", text) }, func(text string) { s.note("(%s)", text) }
-	c.Progress = func(string, string) task.Progress { return noProgress{} }
+	if c.Progress == nil {
+		c.Progress = func(string, string) task.Progress { return noProgress{} }
+	}
 	return makeOn(s.t.Context(), c, func(r request) (machine, speed) {
 		s.localMachine = localMachine{r, 2, 2}
 		return s, speedOf(r.Config, 2, 16<<30, 10<<30)

@@ -228,6 +228,7 @@ func (v *surveyor) readImages(ctx context.Context) error {
 		return err
 	}
 	v.given.head, v.given.prompt = unlabelled != nil && !v.replaces, v.prompt()
+	v.startTeacher(ctx)
 	return v.readAll(ctx, parts, unlabelled)
 }
 
@@ -269,7 +270,10 @@ func (s *survey) supervised() bool { return len(s.labelled.Classes) > 1 || !s.tr
 func (v *surveyor) read(ctx context.Context, s *dataset.Source, folder string, test bool, unit string) (*dataset.Survey, error) {
 	bar := v.Progress("reading", unit)
 	defer bar.Close()
-	return v.all.Add(ctx, s, folder, test, bar.Set)
+	if test {
+		return v.all.Add(ctx, s, folder, test, bar.Set)
+	}
+	return v.all.Add(ctx, s, folder, test, v.executor.ahead.follow(s.Images, bar.Set))
 }
 
 // inspect reads the labelled images, and reports what their owner may want to know.

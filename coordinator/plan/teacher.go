@@ -265,12 +265,18 @@ func (s *selector) options(d draft) (o extract.Options, err error) {
 	if err != nil {
 		return o, err
 	}
-	o = extract.Options{Task: d.survey.task, Train: splitname.Train, Partial: d.split.partial, Sites: d.split.siteList(), DefaultSize: r.Summary().Size}
+	o = extract.Options{Task: d.survey.task, Train: splitname.Train, Partial: d.split.partial, Sites: d.split.siteList()}
 	if !d.survey.sample {
 		o.Test = cmp.Or(d.split.test.place, d.split.spare.place)
 	}
+	return s.work.options(r, o)
+}
+
+// options adds a recipe's teacher to the options that name some images in the workspace.
+func (w workspace) options(r *recipe.Recipe, o extract.Options) (_ extract.Options, err error) {
 	o.Teacher, o.Views = r.Teacher()
-	o.Folder, err = filepath.Abs(string(s.work))
+	o.DefaultSize = r.Summary().Size
+	o.Folder, err = filepath.Abs(string(w))
 	return o, err
 }
 

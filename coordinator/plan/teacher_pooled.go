@@ -183,7 +183,8 @@ func (s *selector) extractAll(ctx context.Context, d draft) (_ teaching, err err
 	if d.asked.Best.Admits(firstDelivered) {
 		t.after += deliveryMinutes
 	}
-	if _, t.before = s.left().afford(each, look.Images-look.Seen); t.before >= 1 && !deferred {
+	unseen := s.executor.ahead.unseen(o, look.Images-look.Seen, len(d.survey.all.Pictures))
+	if _, t.before = s.left().afford(each, unseen); t.before >= 1 && !deferred {
 		s.warn("in %.3g minutes the teacher processed %d of the %s; the run will need about %.0f more minutes for the rest before it trains",
 			s.share(d).minutes, look.Seen, plural.Count(look.Images, "image"), t.before)
 	}

@@ -13,6 +13,7 @@ import (
 	"pupil/coordinator/plan/recipe"
 	"pupil/internal/job"
 	"pupil/internal/ops/phases"
+	"pupil/internal/task"
 	"pupil/storage"
 )
 
@@ -24,8 +25,26 @@ func (c *Client) Plan(config *plan.Config) {
 	config.Stopwatch = c.watch
 	c.PrepareFaces(config)
 	config.ForCluster, config.TimeWorkers = true, c.TimeWorkers
-	config.Extract, config.FindFaces = c.extract, c.findFaces
+	config.Extract, config.ExtractAhead, config.FindFaces = c.extract, c.extractAhead, c.findFaces
 }
+
+// extractAhead is plan.Config.ExtractAhead. When ctx ends, it frees the workers for the next short run.
+func (c Client) extractAhead(ctx context.Context, spec *job.Spec, progress func(done, total int)) (storage.Bucket, error) {
+	c.Notice, c.Waiting, c.watch = func(string) {}, nil, nil
+	c.Meter = func(string, string) task.Progress { return unshown{} }
+	earlier := len(c.lease.runs)
+	run, err := c.extract(ctx, spec, progress)
+	if ctx.Err() != nil && len(c.lease.runs) > earlier {
+		c.stop(context.WithoutCancel(ctx), c.lease.runs[earlier], "its client has read the images")
+	}
+	return run, err
+}
+
+// unshown is progress that nobody is told of.
+type unshown struct{}
+
+func (unshown) Set(int, int) {}
+func (unshown) Close()       {}
 
 // extract is newjob.Config.Extract.
 func (c Client) extract(ctx context.Context, spec *job.Spec, progress func(done, total int)) (storage.Bucket, error) {

@@ -92,6 +92,12 @@ func (w *Writer) AddSample(ctx context.Context, sample Sample, encoded []byte) e
 	return w.add(ctx, Image{Name: sample.Name, Label: sample.Label, Target: sample.Target, Group: sample.Group}, encoded, s, func() error { return nil })
 }
 
+// AddUndecoded is Add without the time to decode the image. The image may then be broken, and has no part in the manifest's statistics, so a dataset
+// needs at least one other.
+func (w *Writer) AddUndecoded(ctx context.Context, name string, label int, encoded []byte) error {
+	return w.add(ctx, Image{Name: name, Label: label}, encoded, statistics{}, func() error { return nil })
+}
+
 // add appends an image that was decoded, with its own statistics. stored is called after a shard was.
 func (w *Writer) add(ctx context.Context, m Image, encoded []byte, s statistics, stored func() error) error {
 	if err := w.usable(ctx); err != nil {
