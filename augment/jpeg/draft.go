@@ -9,7 +9,7 @@ import (
 )
 
 // DecodeDraft is about DecodeReduced, in a fraction of its time. For a quarter or an eighth of the size, it reads only the lowest frequencies of each
-// block, and passes over the other coefficients several at a time. It refuses the same files.
+// block, and passes over the other coefficients several at a time. It refuses the same files, except for progressive ones; see draftScans.
 func DecodeDraft(data []byte, factor int) (*Image, bool) {
 	if factor != 4 && factor != 8 {
 		return DecodeReduced(data, factor)
@@ -17,7 +17,8 @@ func DecodeDraft(data []byte, factor int) (*Image, bool) {
 	d := newDecoder(data)
 	defer d.release()
 	if !d.open() {
-		return nil, false
+		d.reset(data)
+		return d.draftScans(factor)
 	}
 	parts := make([]draft, len(d.components))
 	for i := range parts {
@@ -69,39 +70,50 @@ func (d *decoder) newDraft(c *component, factor int) draft {
 	return p
 }
 
+// lowest are the first coefficients of a block in the zigzag order, as far as a draft may need them.
+type lowest [5]int32
+
+// needs is how many of them it does need.
+func (p *draft) needs() int { return (p.side-1)*4 + 1 }
+
 // unit reads the component's blocks of a minimum coded unit.
 func (p *draft) unit(in *interval, mx int) bool {
-	// What the mean of a quarter has of a block's DC coefficient, of its lowest wave along one axis, and of that along both, in 4,096ths.
-	const flat, slope, saddle = 512, 464, 420
-	sample := func(sum int64) uint8 { return uint8(min(max((sum+1<<11)>>12+128, 0), 255)) }
 	for y := range p.v {
 		for x := mx * p.h; x < (mx+1)*p.h; x++ {
-			var low [5]int32
-			if !in.block(p, low[:(p.side-1)*4+1]) {
+			var low lowest
+			if !in.block(p, low[:p.needs()]) {
 				return false
 			}
-			q := p.quantization
-			mean := flat * int64(low[0]) * int64(q[0])
-			if p.side == 1 {
-				p.samples[y*p.row+x] = sample(mean)
-				continue
-			}
-			var left, top, both int64
-			if p.across > 1 {
-				left = slope * int64(low[1]) * int64(q[1])
-			}
-			if p.down > 1 {
-				top = slope * int64(low[2]) * int64(q[2])
-			}
-			if p.across > 1 && p.down > 1 {
-				both = saddle * int64(low[4]) * int64(q[4])
-			}
-			upper, lower := p.samples[2*(y*p.row+x):][:2], p.samples[(2*y+1)*p.row+2*x:][:2]
-			upper[0], upper[1] = sample(mean+top+left+both), sample(mean+top-left-both)
-			lower[0], lower[1] = sample(mean-top+left-both), sample(mean-top-left+both)
+			p.put(x, y, &low)
 		}
 	}
 	return true
+}
+
+// put writes the samples of the block at (x, y) in the row of units.
+func (p *draft) put(x, y int, low *lowest) {
+	// What the mean of a quarter has of a block's DC coefficient, of its lowest wave along one axis, and of that along both, in 4,096ths.
+	const flat, slope, saddle = 512, 464, 420
+	sample := func(sum int64) uint8 { return uint8(min(max((sum+1<<11)>>12+128, 0), 255)) }
+	q := p.quantization
+	mean := flat * int64(low[0]) * int64(q[0])
+	if p.side == 1 {
+		p.samples[y*p.row+x] = sample(mean)
+		return
+	}
+	var left, top, both int64
+	if p.across > 1 {
+		left = slope * int64(low[1]) * int64(q[1])
+	}
+	if p.down > 1 {
+		top = slope * int64(low[2]) * int64(q[2])
+	}
+	if p.across > 1 && p.down > 1 {
+		both = saddle * int64(low[4]) * int64(q[4])
+	}
+	upper, lower := p.samples[2*(y*p.row+x):][:2], p.samples[(2*y+1)*p.row+2*x:][:2]
+	upper[0], upper[1] = sample(mean+top+left+both), sample(mean+top-left-both)
+	lower[0], lower[1] = sample(mean-top+left-both), sample(mean-top-left+both)
 }
 
 // draftRows fills so many rows of m, from the first on. Samples that cover several pixels are repeated.

@@ -65,6 +65,45 @@ func TestDraftIsNearTheMeans(t *testing.T) {
 	}
 }
 
+func TestDraftOfProgressiveFiles(t *testing.T) {
+	for _, name := range []string{"progressive.jpg", "progressive-420.jpg", "progressive-restart.jpg"} {
+		data := read(t, name)
+		whole, _ := jpeg.DecodeScans(data)
+		for _, factor := range []int{4, 8} {
+			got, ok := jpeg.DecodeDraft(data, factor)
+			if !ok || got.Width != (whole.Width+factor-1)/factor || got.Height != (whole.Height+factor-1)/factor {
+				t.Fatalf("%s at 1/%d: %v", name, factor, ok)
+			}
+			if d := distanceFromMeans((*augment.Image)(got).Convert(1), (*augment.Image)(whole).Convert(1), factor); d > 4 {
+				t.Errorf("%s at 1/%d is %.2f from the means", name, factor, d)
+			}
+			for end := range len(data) {
+				if _, ok := jpeg.DecodeDraft(data[:end], factor); ok {
+					t.Fatalf("%s is read although it ends after %d bytes", name, end)
+				}
+			}
+		}
+	}
+	for _, name := range []string{"rgb-420-progressive.jpg", "cmyk-422-progressive.jpg", "ycck-444-progressive.jpg", "rgb.jpg"} {
+		if _, ok := jpeg.DecodeDraft(read(t, name), 8); ok {
+			t.Errorf("%s is read as if it were YCbCr", name)
+		}
+	}
+}
+
+// distanceFromMeans compares the pixels of a grey draft with the means of those squares that lie wholly in the image.
+func distanceFromMeans(draft, whole *augment.Image, factor int) (mean float64) {
+	across, down := whole.Width/factor, whole.Height/factor
+	for i := range across * down {
+		x, y, sum := i%across, i/across, 0.0
+		for k := range factor * factor {
+			sum += float64(whole.Pix[(y*factor+k/factor)*whole.Width+x*factor+k%factor])
+		}
+		mean += math.Abs(float64(draft.Pix[y*draft.Width+x])-sum/float64(factor*factor)) / float64(across*down)
+	}
+	return mean
+}
+
 // Passing over coefficients must notice all damage that reading them does, or a broken file would get an answer.
 func TestDraftRefusesWhatDecodeDoes(t *testing.T) {
 	draws := random.New(random.PurposeAugment, 2)

@@ -72,13 +72,14 @@ func compareReduced(t *testing.T, name string, data []byte) {
 }
 
 func FuzzDecodeReduced(f *testing.F) {
+	f.Add(read(f, "progressive-420.jpg"), 4)
+	f.Add(read(f, "progressive-restart.jpg"), 8)
 	for _, name := range files {
 		f.Add(read(f, name), 2)
 		f.Add(read(f, name), 8)
 	}
 	f.Fuzz(func(t *testing.T, data []byte, factor int) {
-		c, err := stdjpeg.DecodeConfig(bytes.NewReader(data))
-		if err == nil && c.Width*c.Height > 1<<20 {
+		if width, height, _ := jpeg.Size(data); width*height > 1<<20 {
 			return // the caller checks the size
 		}
 		whole, ok := jpeg.Decode(data)
@@ -86,7 +87,8 @@ func FuzzDecodeReduced(f *testing.F) {
 		if known := factor == 2 || factor == 4 || factor == 8; reduced != (ok && known) {
 			t.Fatalf("whole it is read %v, reduced by %d %v", ok, factor, reduced)
 		}
-		if draft, ok := jpeg.DecodeDraft(data, factor); ok != reduced || ok && len(draft.Pix) != len(m.Pix) {
+		progressive := bytes.Contains(data, []byte{0xff, 0xc2})
+		if draft, ok := jpeg.DecodeDraft(data, factor); ok != reduced && !(ok && progressive) || reduced && len(draft.Pix) != len(m.Pix) {
 			t.Fatalf("reduced by %d it is read %v, as a draft %v", factor, reduced, ok)
 		}
 		if all, ok := jpeg.DecodeSizes(data, func([]uint8) {}, factor); reduced && (!ok || !reflect.DeepEqual(all[0], m)) {

@@ -18,27 +18,30 @@ type scan struct {
 // for each component. The pixels are those of the same coefficients in one scan. It also reads the colours and resolutions that Decode
 // leaves: RGB, CMYK and YCCK, the latter two as the RGB that PIL makes of them.
 func DecodeScans(data []byte) (*Image, bool) {
-	if len(data) < 4 || data[0] != 0xff || data[1] != markerSOI {
+	d := newDecoder(data)
+	defer d.release()
+	defer clear(d.memory[:]) // The pool must not keep the blocks.
+	if !d.scans(d.scanData) {
 		return nil, false
 	}
-	d := decoders.Get().(*decoder)
-	defer decoders.Put(d)
-	d.reset(data)
-	defer func() {
-		d.reset(nil)
-		clear(d.memory[:])
-	}()
+	return d.together(), true
+}
+
+// scans reads a whole file, and leaves the data of each scan to a function. It reports whether that has brought every component.
+func (d *decoder) scans(data func() bool) bool {
 	d.several = true
+	ok := d.open()
 	for range MaxScans {
-		if !d.header() || !d.scanData() {
-			return nil, false
+		if !ok || !data() {
+			return false
 		}
 		next := d.bits
 		if m, ok := next.marker(); ok && m == markerEOI {
-			return d.together()
+			return !slices.ContainsFunc(d.components, func(c component) bool { return !c.scanned })
 		}
+		ok = d.header()
 	}
-	return nil, false
+	return false
 }
 
 // oneOfSeveral reads the header of a scan.
@@ -163,12 +166,7 @@ func (d *decoder) part(c *component, x, y int, coefficients *[64]int32) bool {
 }
 
 // together makes the image when all scans were read.
-func (d *decoder) together() (*Image, bool) {
-	for i := range d.components {
-		if !d.components[i].scanned {
-			return nil, false
-		}
-	}
+func (d *decoder) together() *Image {
 	if d.progressive {
 		d.allocate()
 		var coefficients [64]int32
@@ -182,5 +180,5 @@ func (d *decoder) together() (*Image, bool) {
 			}
 		}
 	}
-	return d.image(), true
+	return d.image()
 }
