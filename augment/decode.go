@@ -16,6 +16,7 @@ import (
 	"pupil/augment/filetype"
 	fast "pupil/augment/jpeg"
 	"pupil/augment/netpbm"
+	fastpng "pupil/augment/png"
 	"pupil/augment/tiff"
 )
 
@@ -61,8 +62,8 @@ var formats = []format{
 	{"PNM", []string{"P2", "P3", "P5", "P6"}, netpbm.DecodeConfig, netpbm.Decode},
 }
 
-// uncompressed are the shortcuts for files that hold their pixels as they are, by the format's name. They return nil for its other files.
-var uncompressed = map[string]func(data []byte) (pix []byte, channels int){"BMP": bmp.Pixels, "PNM": netpbm.Pixels}
+// shortcuts give the pixels of a format's usual files sooner than its decoder does, in grey, RGB or RGBA. They return nil for its other files.
+var shortcuts = map[string]func(data []byte) (pix []byte, channels int){"PNG": fastpng.Pixels, "BMP": bmp.Pixels, "PNM": netpbm.Pixels}
 
 // Decode returns an encoded image with 1 (grey) or 3 (RGB) channels. It reads PNG, JPEG, BMP, TIFF, WebP, PGM, PPM and the first
 // frame of a GIF, of any depth and colour model that Go's decoders read; 16 bits become 8, transparent pixels are
@@ -124,10 +125,8 @@ func (f format) read(data []byte, channels int, t toneMap, most int, by Decoding
 		}
 		return t.image(r).Convert(channels).upright(turn), true, nil
 	}
-	if pixels := uncompressed[f.name]; pixels != nil {
-		if pix, stored := pixels(data); pix != nil {
-			return (&Image{c.Width, c.Height, stored, pix}).Convert(channels), true, nil
-		}
+	if m := f.quickly(data, c, channels, t.under); m != nil {
+		return m.upright(turn), true, nil
 	}
 	decoded, err := f.decode(bytes.NewBuffer(data))
 	if err != nil {
@@ -141,6 +140,22 @@ func (f format) read(data []byte, channels int, t toneMap, most int, by Decoding
 		shared = false
 	}
 	return t.under.convert(decoded, c.Width, c.Height, channels, read).upright(turn), shared, nil
+}
+
+// quickly returns the image if the format's shortcut reads it, and otherwise nil.
+func (f format) quickly(data []byte, c image.Config, channels int, under background) *Image {
+	if shortcuts[f.name] == nil {
+		return nil
+	}
+	switch pix, stored := shortcuts[f.name](data); stored {
+	case 0:
+		return nil
+	case 4:
+		m := &image.NRGBA{Pix: pix, Stride: 4 * c.Width, Rect: image.Rect(0, 0, c.Width, c.Height)}
+		return under.convert(m, c.Width, c.Height, channels, under.reader(m))
+	default:
+		return (&Image{c.Width, c.Height, stored, pix}).Convert(channels)
+	}
 }
 
 // size returns an image's, also that of a JPEG which only package augment/jpeg reads.

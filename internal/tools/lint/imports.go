@@ -35,7 +35,7 @@ var dependencies = []struct {
 		"internal/tools/testcluster", "internal/tools/bench",
 	}},
 	{"github.com/hashicorp", []string{"coordinator/raftlog"}},
-	{"github.com/klauspost/compress", []string{"storage/archive"}},
+	{"github.com/klauspost/compress", []string{"storage/archive", "augment/png"}},
 	{"github.com/klauspost/cpuid", []string{"worker/internal/benchmark"}},
 	{"github.com/ulikunitz/xz", []string{"storage/archive"}},
 	{"golang.org/x/text", []string{"internal/base/charset", "storage/archive", "internal/data/source", "internal/data/labelfile", "internal/data/spelling", "internal/zoo/tokenizer"}},
