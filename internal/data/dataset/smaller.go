@@ -70,10 +70,12 @@ func (s *Source) Smaller(side int) {
 			if err != nil {
 				return nil, err
 			}
-			from.pages, from.channels = augment.Unread(data)
+			if !from.read { // later reads of the same file change nothing, so they may run beside whoever asks about it
+				from.pages, from.channels = augment.Unread(data)
+				from.read = true
+			}
 			small := augment.Smaller(data, side)
-			from.read = true
-			if !bytes.Equal(small, data) {
+			if !bytes.Equal(small, data) && Sum(data) != from.sum {
 				from.sum, from.small, from.taken = Sum(data), Sum(small), augment.Taken(data)
 				from.at, from.size = k.put(small)
 				_, from.width, from.height, _ = augment.Describe(data) // it has been decoded
