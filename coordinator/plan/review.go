@@ -78,13 +78,13 @@ func (s *survey) check(ctx context.Context, features featureStream) (*check.Resu
 					return nil, err
 				}
 			}
-			return seen.Review(ctx, matrix, 0)
+			return seen.Review(ctx, matrix, 0, s.meter)
 		}
 	}
 	if s.pixels != nil && s.pixels.Pictures == len(s.all.Pictures) {
 		return s.pixels, nil
 	}
-	return s.all.Review(ctx, nil, 0)
+	return s.all.Review(ctx, nil, 0, s.meter)
 }
 
 // atMost streams the features of so many images, or an even part of them if all would take much memory.

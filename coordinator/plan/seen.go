@@ -88,7 +88,7 @@ func (v *surveyor) hasAgain(ctx context.Context, set learned.Images) (bool, erro
 }
 
 // markLearned finds the images that must not be held out, because the initial weights or the teacher know them.
-func (v *surveyor) markLearned(ctx context.Context) {
+func (v *surveyor) markLearned(ctx context.Context) error {
 	start, teacher := v.models.history(v.start), v.models.history(v.given.model)
 	if v.labelled == nil || len(v.labelled.Classes) == 0 { // the student is only compared with its teacher
 		teacher = learned.History{}
@@ -101,9 +101,11 @@ func (v *surveyor) markLearned(ctx context.Context) {
 	}
 	all := start.Images.With(teacher.Images)
 	v.learned, _ = among(ctx, all, v.unlabelled, func(i int) string { return v.checksums[i] })
-	v.findCopies(all, len(teacher.Images) > 0 && !v.replaces)
+	if err := v.findCopies(all, len(teacher.Images) > 0 && !v.replaces); err != nil {
+		return err
+	}
 	if maps.Copy(v.learned, v.copies); v.inspection == nil {
-		return
+		return nil
 	}
 	labelled, _ := among(ctx, all, v.labelled.Images, v.inspection.Sum)
 	if v.replaces && 10*len(labelled) > 9*len(v.labelled.Images) { // held-out images still show how well the student stands in for its teacher
@@ -122,21 +124,27 @@ func (v *surveyor) markLearned(ctx context.Context) {
 		}
 		v.notice(fmt.Sprintf("learned, but not held out: %s", predictedLabels(len(predicted))))
 	}
+	return nil
 }
 
 // findCopies finds the images that are not in a set, but are copies of what the initial weights have learned, or perhaps the teacher.
-func (v *surveyor) findCopies(known learned.Images, taught bool) {
+func (v *surveyor) findCopies(known learned.Images, taught bool) error {
 	v.copies = map[string]bool{}
 	for _, model := range []*recipe.Model{v.start, v.given.model} {
-		if model == nil || model != v.start && !taught {
+		if model == nil || model != v.start && !taught || v.models.copies[model.Location] == nil {
 			continue
 		}
 		for i, image := range v.all.Images {
-			if sum := v.all.Pictures[i].Sum; !known.Has(sum) && v.models.copies[model.Location].Has(image.Signature()) {
+			signature, err := image.Signature()
+			if err != nil {
+				return err
+			}
+			if sum := v.all.Pictures[i].Sum; !known.Has(sum) && v.models.copies[model.Location].Has(signature) {
 				v.copies[sum] = true
 			}
 		}
 	}
+	return nil
 }
 
 // ownAnswer reports whether an image's label may have come from the student's start or from its teacher.

@@ -76,6 +76,7 @@ type splitter struct {
 
 // split returns the split that suits the draft's teacher. It keeps the draft's own if that has the same images.
 func (p *splitter) split(ctx context.Context, d draft) (_ split, err error) {
+	defer d.survey.all.Economise()()
 	chosen, err := holdOut(ctx, d)
 	if err != nil {
 		return split{}, err
@@ -175,10 +176,13 @@ func (p *splitter) pack(ctx context.Context, d draft, c selection) (s split, err
 		train.Images = thin(d, train.Images)
 		s.unlabelled = max(0, s.unlabelled-(all-len(train.Images)))
 	}
+	s.sites = countSites(d.survey.sites, train.Images, held.Images)
+	if own := d.survey.labelled.Images; len(train.Images) > 0 && (len(own) == 0 || &own[0] != &train.Images[0]) { // the survey's own list keeps its order
+		train.Mix()
+	}
 	if s.train, err = p.add(ctx, &s, train, splitname.Train, parent.Train); err != nil {
 		return s, err
 	}
-	s.sites = countSites(d.survey.sites, train.Images, held.Images)
 	s.classes, s.channels = s.train.data.Manifest().Classes, s.train.data.Manifest().Channels
 	s.byClass, s.targets, s.unlabelled = byClass(train), partition.Targets(train), min(s.unlabelled, s.train.images)
 	return s, nil

@@ -13,7 +13,7 @@ import (
 // the same ones is not known, so the student is measured on both kinds. Groups and video clips are no guess.
 func (c *selection) holdOutFamiliar(s *survey) {
 	const part, most = 10, 80
-	if s.update != nil || s.holdOut > 0 || c.train.Grouped() || len(c.held.Images) < grouping.LeastMeasured {
+	if s.update != nil || s.holdOut > 0 || len(s.serial) == 0 || c.train.Grouped() || len(c.held.Images) < grouping.LeastMeasured {
 		return
 	}
 	type identity struct {

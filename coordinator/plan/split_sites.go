@@ -68,10 +68,13 @@ func countSites(given []string, train, held []dataset.Image) (sites []Site) {
 	for _, name := range given {
 		find(name)
 	}
-	for i, image := range slices.Concat(train, held) {
-		if name := site.Of(image.Name); name != "" && i < len(train) {
+	for _, image := range train {
+		if name := site.Of(image.Name); name != "" {
 			find(name).Train++
-		} else if name != "" {
+		}
+	}
+	for _, image := range held {
+		if name := site.Of(image.Name); name != "" {
 			find(name).HeldOut++
 		}
 	}

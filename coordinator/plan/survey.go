@@ -69,6 +69,7 @@ type survey struct {
 	detected bool   // Pupil has found that rule
 	noGroups bool   // the user has declined groups
 
+	meter   func(what, unit string) task.Progress // as Config.Progress
 	sources []*dataset.Source
 	crops   *os.File // has the faces that were cut out of the images; nil: there are none
 }
@@ -107,7 +108,7 @@ func (s *survey) comparePixels(ctx context.Context) (err error) {
 	if len(s.all.Pictures) == 0 || s.pixels != nil && s.pixels.Pictures == len(s.all.Pictures) { // without any, packing says why
 		return nil
 	}
-	if s.pixels, err = s.all.Review(ctx, nil, 0); err == nil {
+	if s.pixels, err = s.all.Review(ctx, nil, 0, s.meter); err == nil {
 		s.join(s.pixels)
 	}
 	return err
@@ -125,10 +126,12 @@ type surveyor struct {
 
 // takeSurvey opens the networks that the user has named, and reads the images. The caller closes the survey, also after an error.
 func (p planner) takeSurvey(ctx context.Context) (*survey, error) {
-	v := &surveyor{planner: p, survey: &survey{holdOut: p.HoldOut}}
+	v := &surveyor{planner: p, survey: &survey{holdOut: p.HoldOut, meter: p.Progress}}
 	err := v.run(ctx)
 	if err == nil {
-		v.markLearned(ctx)
+		err = v.markLearned(ctx)
+	}
+	if err == nil {
 		err = v.markAssisted(ctx)
 	}
 	if err == nil {

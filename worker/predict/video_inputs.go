@@ -108,7 +108,7 @@ func (v *videos) chooseTrust() (err error) {
 
 // openInputs sets the videos among the arguments aside, and opens the images.
 func (p *run) openInputs(ctx context.Context, args []string) (*images.Set, error) {
-	defer system.CollectOften()() // a listing is most of what the command ever has in memory
+	defer system.CollectOften(25)() // a listing is most of what the command ever has in memory
 	v := &p.videos
 	if !p.OnlyClasses {
 		args = slices.DeleteFunc(expandClips(args), func(arg string) bool { return v.takeStream(arg) || v.takeClips(ctx, arg) })

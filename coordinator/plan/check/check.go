@@ -161,7 +161,7 @@ func (c Config) run(ctx context.Context, opened parts) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	r, err := all.Review(ctx, features, c.Next)
+	r, err := all.Review(ctx, features, c.Next, c.Progress)
 	if err != nil {
 		return nil, err
 	}
@@ -220,14 +220,24 @@ func (r *Result) Of(kind review.Kind) []Finding {
 	return slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return f.Kind != kind })
 }
 
-// Review reviews the images, and chooses some to label next. features may be nil.
-func (c *Collection) Review(ctx context.Context, features []float32, next int) (*Result, error) {
+// Review reviews the images, and chooses some to label next. meter is as Config.Progress. It may be nil, and so may features.
+func (c *Collection) Review(ctx context.Context, features []float32, next int, meter func(what, unit string) task.Progress) (*Result, error) {
+	defer c.Economise()()
+	o, what := review.Options{Next: next, Threads: system.Threads()}, "comparing pixels"
+	if features != nil {
+		what = "comparing features"
+	}
+	if meter != nil {
+		bar := meter(what, "images")
+		defer bar.Close()
+		o.Progress = bar.Set
+	}
 	set := review.Set{Classes: len(c.Classes), Images: c.Pictures, Features: features, Omitted: c.omitted}
 	j := judge{Collection: c, features: features}
 	if c.task != nil {
 		set.Judge = j.run
 	}
-	report, err := review.Run(ctx, set, review.Options{Next: next, Threads: system.Threads()})
+	report, err := review.Run(ctx, set, o)
 	if err := cmp.Or(err, c.spill.Err()); err != nil {
 		return nil, err
 	}
@@ -294,6 +304,9 @@ func (r *Result) Groups() [][]string {
 // Leaks returns the held-out images that share a finding of a kind with an image to train on. All are given by their sums. The very same files do not
 // count, since runs leave them out anyway.
 func (r *Result) Leaks(kind review.Kind, train, held []string) []string {
+	if len(r.Of(kind)) == 0 {
+		return nil
+	}
 	trained, leaked := map[string]bool{}, map[string]bool{}
 	for _, sum := range train {
 		trained[sum] = true
@@ -310,6 +323,9 @@ func (r *Result) Leaks(kind review.Kind, train, held []string) []string {
 
 // Serial returns the sums of the images that seem to be in a series, and have no copy. It returns none unless the set is InSeries.
 func (r *Result) Serial() map[string]bool {
+	if !r.InSeries {
+		return nil
+	}
 	serial := map[string]bool{}
 	for _, kind := range []review.Kind{review.Series, review.Duplicate} {
 		for _, f := range r.Of(kind) {

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path"
@@ -11,6 +12,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/base/subset"
+	"pupil/internal/base/system"
 	"pupil/internal/data/classname"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/imagefile"
@@ -24,6 +26,7 @@ type Collection struct {
 	Pictures []review.Picture
 
 	targeting
+	first      *dataset.Source // see take; may be nil
 	spill      *review.Spill
 	paths      []string
 	unreadable []Finding
@@ -33,13 +36,15 @@ type Collection struct {
 }
 
 // Add surveys a source and adds its images. Their paths begin with folder, and test says that they are set aside for measuring. Classes are matched
-// by their names. Progress may be nil.
+// by their names. Progress may be nil. The source's list of images must not be changed in place afterwards.
 func (c *Collection) Add(ctx context.Context, s *dataset.Source, folder string, test bool, progress func(done, total int)) (*dataset.Survey, error) {
 	const many = 20000
 	if len(s.Images) > many && c.spill == nil {
 		c.spill = review.NewSpill()
 	}
-	images, faults := make([]review.Picture, len(s.Images)), make([]error, len(s.Images))
+	c.Pictures = slices.Grow(c.Pictures, len(s.Images))
+	images, faults := c.Pictures[len(c.Pictures):][:len(s.Images)], make([]error, len(s.Images))
+	clear(images)
 	survey, err := s.SurveyPixels(ctx, progress, review.MeasuredSide, func(i int, grey *augment.Image, taken time.Time, err error) {
 		images[i].Taken, faults[i] = taken, err
 		if err == nil {
@@ -52,7 +57,10 @@ func (c *Collection) Add(ctx context.Context, s *dataset.Source, folder string, 
 	}
 	below := func(origin string) string {
 		if rest, ok := strings.CutPrefix(filepath.ToSlash(origin), strings.TrimSuffix(filepath.ToSlash(s.Place), "/")+"/"); ok || s.Place == "." {
-			return path.Join(folder, rest)
+			if joined := path.Join(folder, rest); joined != rest {
+				return joined
+			}
+			return rest // which takes no memory of its own
 		}
 		return origin
 	}
@@ -65,8 +73,8 @@ func (c *Collection) Add(ctx context.Context, s *dataset.Source, folder string, 
 	if !test {
 		c.side = survey.Side
 	}
-	n := len(s.Images)
-	c.Images, c.Pictures, c.paths = slices.Grow(c.Images, n), slices.Grow(c.Pictures, n), slices.Grow(c.paths, n)
+	c.paths = slices.Grow(c.paths, len(s.Images))
+	c.take(s, faults)
 	c.adopt(s)
 	labels := c.match(s.Classes)
 	for i, m := range s.Images {
@@ -77,9 +85,27 @@ func (c *Collection) Add(ctx context.Context, s *dataset.Source, folder string, 
 		p := images[i]
 		c.shapes.Add(p.Pixels.Aspect())
 		p.Name, p.Label, p.Target, p.Group, p.Test, p.Sum = m.Name, labels[m.Label+1], m.Target, m.Group, test, survey.Sum(i)
-		c.Images, c.Pictures, c.paths = append(c.Images, m), append(c.Pictures, p), append(c.paths, below(m.Origin))
+		c.Pictures, c.paths = append(c.Pictures, p), append(c.paths, below(m.Origin))
 	}
 	return survey, nil
+}
+
+// take adds the images of a source that have no fault. The first source, which is the large one, shares their memory if it has no faulty ones.
+func (c *Collection) take(s *dataset.Source, faults []error) {
+	if len(c.Images) == 0 && cmp.Or(faults...) == nil {
+		c.Images, c.first = slices.Clip(s.Images), s
+		return
+	}
+	before := c.Images
+	c.Images = slices.Grow(c.Images, len(s.Images))
+	for i, m := range s.Images {
+		if faults[i] == nil {
+			c.Images = append(c.Images, m)
+		}
+	}
+	if first := c.first; first != nil && len(first.Images) > 0 && &first.Images[0] == &before[0] {
+		first.Images = slices.Clip(c.Images[:len(first.Images)])
+	}
 }
 
 func (c *Collection) read(ctx context.Context, image int) ([]byte, error) {
@@ -88,6 +114,15 @@ func (c *Collection) read(ctx context.Context, image int) ([]byte, error) {
 		return nil, fmt.Errorf("%s: %w", c.Images[image].Origin, err)
 	}
 	return data, nil
+}
+
+// Economise keeps little garbage until undo is called, if the collection is so large that the garbage would matter.
+func (c *Collection) Economise() (undo func()) {
+	const large, percent = 100_000, 10
+	if len(c.Images) < large {
+		return func() {}
+	}
+	return system.CollectOften(percent)
 }
 
 // Long says whether many images are far from square.

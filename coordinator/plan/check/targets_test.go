@@ -59,7 +59,7 @@ func reviewed(t *testing.T, task string, label func(i int) string) *check.Result
 	if err != nil {
 		t.Fatal(err)
 	}
-	result, err := seen.Review(t.Context(), matrix, 3)
+	result, err := seen.Review(t.Context(), matrix, 3, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

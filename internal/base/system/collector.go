@@ -5,12 +5,12 @@ import (
 	"runtime/debug"
 )
 
-// CollectOften keeps the garbage within a quarter of the heap until undo is called, unless the user has set GOGC. That is for work whose heap is large, and
+// CollectOften keeps the garbage within so many per cent of the heap until undo is called, unless the user has set GOGC. That is for work whose heap is large, and
 // mostly stays.
-func CollectOften() (undo func()) {
+func CollectOften(percent int) (undo func()) {
 	if os.Getenv("GOGC") != "" {
 		return func() {}
 	}
-	before := debug.SetGCPercent(25)
+	before := debug.SetGCPercent(percent)
 	return func() { debug.SetGCPercent(before) }
 }

@@ -8,18 +8,48 @@ import (
 	"strconv"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/base/subset"
 	"pupil/internal/data/target"
 )
 
 // Choose returns up to perClass images of each class, all for 0, after skip others. It mixes the classes, so that every shard, and so every lane, has
-// its share of each.
+// its share of each. The caller must not change them.
 func (s *Source) Choose(skip, perClass int) ([]Image, error) {
+	chosen, err := s.order(skip, perClass)
+	if err != nil {
+		return nil, err
+	}
+	if len(chosen) == len(s.Images) && slices.IsSorted(chosen) {
+		return slices.Clip(s.Images), nil
+	}
+	return subset.Pick(s.Images, chosen), nil
+}
+
+// Mix puts the images into the order in which they are packed, in place, so that Import needs no copy of them.
+func (s *Source) Mix() {
+	from, err := s.order(0, 0)
+	if err != nil { // Import reports it
+		return
+	}
+	for start := range from {
+		first, to := s.Images[start], start
+		for from[to] != start {
+			s.Images[to] = s.Images[from[to]]
+			from[to], to = to, from[to]
+		}
+		s.Images[to], from[to] = first, to
+	}
+	s.Ordered = true
+}
+
+// order returns the indices of the images that Choose returns.
+func (s *Source) order(skip, perClass int) ([]int, error) {
 	type placed struct {
-		Image
+		image int
 		group int // see Source.strata
 		place int // among the chosen ones of its group
 	}
-	var chosen []placed
+	chosen := make([]placed, 0, len(s.Images))
 	counts := make([]int, len(s.Classes)+1) // images by label + 1
 	groups, sizes := s.strata(), map[int]int{}
 	for i, m := range s.Images {
@@ -30,7 +60,7 @@ func (s *Source) Choose(skip, perClass int) ([]Image, error) {
 		place := counts[m.Label+1] - skip
 		counts[m.Label+1]++
 		if place >= 0 && (perClass == 0 || place < perClass) {
-			chosen = append(chosen, placed{m, groups[i], sizes[groups[i]]})
+			chosen = append(chosen, placed{i, groups[i], sizes[groups[i]]})
 			sizes[groups[i]]++
 		}
 	}
@@ -43,11 +73,7 @@ func (s *Source) Choose(skip, perClass int) ([]Image, error) {
 			return cmp.Or(cmp.Compare(depth(a), depth(b)), cmp.Compare(a.group, b.group))
 		})
 	}
-	images := make([]Image, len(chosen))
-	for i, m := range chosen {
-		images[i] = m.Image
-	}
-	return images, nil
+	return mapped(chosen, func(m placed) int { return m.image }), nil
 }
 
 // strata returns the images' labels, or what stands in for them in another task.

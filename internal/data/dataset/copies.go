@@ -26,7 +26,13 @@ const (
 var records = []string{originalsKey, reducedKey, reviewKey, signaturesKey, copiesKey}
 
 // Signature returns what a survey has found, or nil.
-func (m Image) Signature() *duplicate.Signature { return m.signature }
+func (m Image) Signature() (*duplicate.Signature, error) {
+	if m.surveyed == nil {
+		return nil, nil
+	}
+	r, err := m.surveyed.get(m.record)
+	return &r.Signature, err
+}
 
 // writeSignatures stores those of some images, and those of a base, which may be nil.
 func writeSignatures(ctx context.Context, dst storage.Bucket, images []Image, base *Dataset) (err error) {
@@ -40,15 +46,19 @@ func writeSignatures(ctx context.Context, dst storage.Bucket, images []Image, ba
 	for _, v := range all {
 		old[v] = true
 	}
+	data, _ := binary.Append(make([]byte, 0, (len(all)+len(images))*len(duplicate.Signature{})), binary.LittleEndian, all) // arrays cannot fail
 	for _, m := range images {
-		if m.signature != nil && !old[*m.signature] {
-			all = append(all, *m.signature)
+		v, err := m.Signature()
+		if err != nil {
+			return err
+		}
+		if v != nil && !old[*v] {
+			data, _ = binary.Append(data, binary.LittleEndian, v[:])
 		}
 	}
-	if len(all) == 0 {
+	if len(data) == 0 {
 		return nil
 	}
-	data, _ := binary.Append(nil, binary.LittleEndian, all) // arrays cannot fail
 	return storage.WriteAll(ctx, dst, signaturesKey, data)
 }
 

@@ -23,7 +23,7 @@ func (w *Writer) reuse(ctx context.Context, base *Dataset, images []Image) ([]Im
 	numbers := make(map[key]int, len(images))
 	for i, m := range images {
 		if name, err := w.entryName(m.Name, m.Label); err == nil {
-			numbers[key{name, m.Stamp, m.Target, m.Group, m.Label}] = i
+			numbers[key{name, m.stamp(), m.Target, m.Group, m.Label}] = i
 		}
 	}
 	changed := func(e entry) bool { _, same := numbers[keyOf(e)]; return !same }

@@ -153,9 +153,13 @@ func prepare(ctx context.Context, m Image) (p prepared) {
 	if p.data, p.err = m.Read(ctx); p.err != nil {
 		return p
 	}
-	if c := m.counted; c != nil && c.checksum == crc32.ChecksumIEEE(p.data) {
-		p.stats = c.statistics
-	} else if err := p.stats.addEncoded(p.data); err != nil {
+	if m.counted {
+		if r, err := m.surveyed.get(m.record); err == nil && r.Checksum == crc32.ChecksumIEEE(p.data) {
+			p.stats = r.Statistics
+			return p
+		}
+	}
+	if err := p.stats.addEncoded(p.data); err != nil {
 		p.err = fmt.Errorf("%w: %w", imagefile.ErrImage, err)
 	}
 	return p

@@ -30,7 +30,7 @@ func fingerprint(classes []string, images []Image, shardSize int) string {
 	h := sha256.New()
 	fmt.Fprintf(h, "%d %s %d %q\n", version, interpolated, shardSize, classes)
 	for _, m := range images {
-		fmt.Fprintf(h, "%q %d %q%s%s\n", m.Name, m.Label, m.Stamp, m.Target, m.Group)
+		fmt.Fprintf(h, "%q %d %q%s%s\n", m.Name, m.Label, m.stamp(), m.Target, m.Group)
 	}
 	return hex.EncodeToString(h.Sum(nil))
 }

@@ -33,7 +33,7 @@ func writeOriginals(ctx context.Context, dst storage.Bucket, images []Image, bas
 		sums = append(slices.Sorted(maps.Keys(reduced)), sums...)
 	}
 	for _, m := range images {
-		if o := m.original; o != nil && o.sum != "" {
+		if o := m.reduced(); o != nil {
 			reduced[o.sum] = o.small
 		}
 	}

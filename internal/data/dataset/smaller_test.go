@@ -36,7 +36,7 @@ func TestSmaller(t *testing.T) {
 		if _, err := s.Survey(t.Context(), nil); err != nil {
 			t.Fatal(err)
 		}
-		stamps[s.Images[0].Stamp] = true
+		stamps[s.Images[0].PackedStamp()] = true
 		if want := len(s.Images); side == 100 && s.Larger() != want || side != 100 && s.Larger() != 0 {
 			t.Errorf("with %d pixels %d are larger", side, s.Larger())
 		}

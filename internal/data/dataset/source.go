@@ -11,7 +11,6 @@ import (
 	"strconv"
 
 	"pupil/internal/data/classname"
-	"pupil/internal/data/duplicate"
 	"pupil/internal/data/imagefile"
 )
 
@@ -62,22 +61,35 @@ type Image struct {
 
 	Predicted bool // its label is a model's answer, which nobody is known to have checked
 
-	read      func(ctx context.Context) ([]byte, error)
-	run       iter.Seq[Image]      // see WithRun; may be nil
-	original  *original            // of an image that may be packed smaller; else nil
-	counted   *countedFile         // nil: Import must decode the image
-	signature *duplicate.Signature // nil: it has not been surveyed
+	counted  bool      // its record has its statistics, so that Import need not decode it
+	record   int32     // its number in surveyed
+	surveyed *findings // nil: it has not been decoded by a survey
+	read     func(ctx context.Context) ([]byte, error)
+	run      iter.Seq[Image] // see WithRun; may be nil
+	original *original       // of an image that may be packed smaller; else nil
 }
 
 // Read returns the encoded image. An imagefile.ErrImage is about this one alone.
-func (m Image) Read(ctx context.Context) ([]byte, error) { return m.read(ctx) }
+func (m Image) Read(ctx context.Context) ([]byte, error) {
+	if m.original != nil {
+		return m.original.smaller(ctx, m.read)
+	}
+	return m.read(ctx)
+}
 
 // Reader returns Read as a function that does not keep the image in memory.
-func (m Image) Reader() func(context.Context) ([]byte, error) { return m.read }
+func (m Image) Reader() func(context.Context) ([]byte, error) {
+	read, from := m.read, m.original
+	if from == nil {
+		return read
+	}
+	return func(ctx context.Context) ([]byte, error) { return from.smaller(ctx, read) }
+}
 
 // WithContent returns the image with other bytes, such as those of a part of it.
 func (m Image) WithContent(read func(context.Context) ([]byte, error)) Image {
-	m.read, m.original, m.counted = read, nil, nil
+	m.Stamp = m.stamp()
+	m.read, m.original, m.counted = read, nil, false
 	return m
 }
 

@@ -32,12 +32,6 @@ func (s *statistics) addEncoded(encoded []byte) error {
 	return nil
 }
 
-// countedFile is the statistics of one image, with the checksum that its file had.
-type countedFile struct {
-	checksum uint32
-	statistics
-}
-
 // moments has each value's square in the upper half, and the value in the lower.
 var moments = func() (all [256]uint64) {
 	for v := range all {

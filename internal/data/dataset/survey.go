@@ -34,10 +34,11 @@ type Survey struct {
 	Seen map[string]bool
 
 	sums       [][32]byte            // SHA-256 of Source.Images, in their order; zero: it could not be read
-	signatures []duplicate.Signature // in the same order
-	brightness []uint8               // likewise
-	groups     [][][]int             // by label + 1: different images, those together that must not be torn apart
-	stratified bool                  // groups are by strata of targets, which a copy need not share with its original
+	signatures []duplicate.Signature // in the same order, until the copies are found
+	surveyed   *findings
+	brightness []uint8   // likewise
+	groups     [][][]int // by label + 1: different images, those together that must not be torn apart
+	stratified bool      // groups are by strata of targets, which a copy need not share with its original
 }
 
 // Twins are images with the same bytes.
@@ -73,16 +74,15 @@ func (v *Survey) decode(i int, m *Image, data []byte, side int) (*augment.Image,
 	if err != nil {
 		return nil, err // what cannot be decoded is like no other
 	}
-	if counted {
-		m.counted = &countedFile{crc32.ChecksumIEEE(data), stats}
-	}
 	v.signatures[i], v.brightness[i] = duplicate.Sign(grey[0])
-	m.signature = &v.signatures[i]
+	v.surveyed.set(i, &record{v.signatures[i], crc32.ChecksumIEEE(data), stats})
+	m.surveyed, m.record, m.counted = v.surveyed, int32(i), counted
 	return grey[1], nil
 }
 
 func (s *Source) survey(ctx context.Context, progress func(done, total int), side int, visit func(image int, seen sight)) (*Survey, error) {
 	v := &Survey{sums: make([][32]byte, len(s.Images)), signatures: make([]duplicate.Signature, len(s.Images)), brightness: make([]uint8, len(s.Images))}
+	v.surveyed = newFindings(len(s.Images))
 	sides := make([]int, len(s.Images)) // 0: not known
 	var mu sync.Mutex
 	done := 0
@@ -94,7 +94,7 @@ func (s *Source) survey(ctx context.Context, progress func(done, total int), sid
 			break
 		}
 		group.Go(func() error {
-			data, err := m.read(within)
+			data, err := m.Read(within)
 			seen := sight{data: data, taken: m.taken(data), unread: imagefile.Reason(err)}
 			switch {
 			case err == nil:
@@ -134,8 +134,10 @@ func (s *Source) survey(ctx context.Context, progress func(done, total int), sid
 	slices.Sort(sides)
 	v.Side = sides[len(sides)/2]
 	v.stratified = !target.KindOf(s.Task).ByClass
+	v.surveyed.spill()
 	v.findTwins(s.Images)
 	v.findCopies(s)
+	v.signatures = nil
 	v.Join(mapped(framename.Clips(len(s.Images), s.nameAndLabel), func(frames []int) []string { return mapped(frames, v.Sum) }))
 	return v, nil
 }

@@ -18,13 +18,16 @@ import (
 // copies returns the groups of images that have the same content, among those that have the same key and different labels. Keys include the size, so
 // that few files are read.
 func copies[K comparable](ctx context.Context, images []Image, key func(Image) K, most int) (groups [][]int, err error) {
-	first, differ := map[K]Image{}, map[K]bool{}
-	for _, m := range images {
+	first, differ := map[K]*Image{}, map[K]bool{}
+	for i, m := range images {
 		if other, ok := first[key(m)]; !ok {
-			first[key(m)] = m
+			first[key(m)] = &images[i]
 		} else if m.size > 0 && (other.Label != m.Label || other.Target != m.Target) && len(differ) < most {
 			differ[key(m)] = true
 		}
+	}
+	if len(differ) == 0 {
+		return nil, nil
 	}
 	const requests = 16 // at a time
 	group, ctx := errgroup.WithContext(ctx)

@@ -189,12 +189,14 @@ func (c *contents) splitOf(i int) string {
 
 // add makes image i of a view an image of its source.
 func (c *contents) add(i int, name string, label int) {
-	t, raw := c.tree, c.raw[c.at[i]] // so that the image does not keep all contents in memory
+	origin := c.origin(i)
+	t, raw := c.tree, endOf(origin, c.raw[c.at[i]]) // so that the image does not keep all contents in memory
 	read := func(ctx context.Context) ([]byte, error) { return t.read(ctx, raw, imagefile.Packed) }
 	if c.shown {
 		read = shown(t, raw)
 	}
-	m := Image{Name: name, Label: label, Origin: c.origin(i), Stamp: c.stamp(c.at[i]), Read: read, split: c.splitOf(i), path: c.full[c.at[i]]}
+	m := Image{Name: endOf(origin, name), Label: label, Origin: origin, Stamp: c.stamp(c.at[i]), Read: read, split: c.splitOf(i)}
+	m.path = endOf(origin, c.full[c.at[i]])
 	m.Predicted = c.tabled && c.table != nil && c.table.predicted[c.at[i]]
 	if c.found != nil {
 		m.size = c.found[c.at[i]].size
@@ -206,6 +208,14 @@ func (c *contents) add(i int, name string, label int) {
 		c.source.Images = make([]Image, 0, len(c.at))
 	}
 	c.source.Images = append(c.source.Images, m)
+}
+
+// endOf returns a text, in the memory of a longer one if that ends with it.
+func endOf(long, text string) string {
+	if strings.HasSuffix(long, text) {
+		return long[len(long)-len(text):]
+	}
+	return text
 }
 
 // escaped returns file names as valid UTF-8, with a note if some were not.

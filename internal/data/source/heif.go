@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"pupil/augment/filetype"
 	"pupil/internal/base/plural"
@@ -24,7 +25,9 @@ func (s *Source) convert() {
 	}
 	names := map[key]bool{}
 	for _, m := range s.Images {
-		names[key{m.Label, m.Name}] = true
+		if filetype.PhoneName(strings.TrimSuffix(m.Name, ".jpg")) {
+			names[key{m.Label, m.Name}] = true
+		}
 	}
 	count := 0
 	for i := range s.Images {

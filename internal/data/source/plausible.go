@@ -169,16 +169,16 @@ func (s *Source) checkForMasks(ctx context.Context, o Options) error {
 		word, _, _ := strings.Cut(name, "_")
 		return word
 	}
-	byKey := map[string][]Image{}
-	for _, m := range s.Images {
+	byKey := map[string][]int{}
+	for i, m := range s.Images {
 		if k := key(m); m.path != "" && m.clip == nil && len(byKey[k]) <= partners {
-			byKey[k] = append(byKey[k], m)
+			byKey[k] = append(byKey[k], i)
 		}
 	}
 	var found []string
 	tried := subset.Spread(slices.Sorted(maps.Keys(byKey)), sample)
 	for _, k := range tried {
-		group := slices.SortedStableFunc(slices.Values(byKey[k]), func(a, b Image) int { return cmp.Compare(a.size, b.size) })
+		group := slices.SortedStableFunc(slices.Values(subset.Pick(s.Images, byKey[k])), func(a, b Image) int { return cmp.Compare(a.size, b.size) })
 		if len(group) > 1 && (group[0].size <= largestLossy || !annotation.Lossy(group[0].path)) && masksPhoto(ctx, group[0], group[len(group)-1]) {
 			found = append(found, fmt.Sprintf("%s of %s", group[0].path, group[len(group)-1].path))
 		}

@@ -16,7 +16,7 @@ func neighbourhood(ctx context.Context, rows vector.Rows, classes, threads int) 
 		return nil, nil
 	}
 	directions, _ := rows.Directions()
-	return neighbour.Graph(ctx, directions, k, max(1, threads))
+	return neighbour.Graph(ctx, directions, k, max(1, threads), nil)
 }
 
 // coherence is the share of all neighbours that get their image's answer, or 0 without any.

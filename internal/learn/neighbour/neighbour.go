@@ -52,8 +52,17 @@ const (
 )
 
 // Graph returns each row's k nearest other rows. For many rows it is approximate: as in Annoy, random trees split the rows into leaves, and only rows
-// that share a leaf are compared.
-func Graph(ctx context.Context, rows vector.Rows, k, threads int) ([]List, error) {
+// that share a leaf are compared. Any thread may tell advance, which may be nil, what share of the work it has just done.
+func Graph(ctx context.Context, rows vector.Rows, k, threads int, advance func(share float64)) ([]List, error) {
+	passes := 1 // in which each row is in one leaf
+	if rows.Len > mostExact {
+		passes = 2 * trees
+	}
+	done := func(leaf []int) {
+		if advance != nil && rows.Len > 0 {
+			advance(float64(len(leaf)) / float64(passes*rows.Len))
+		}
+	}
 	lists := make([]List, rows.Len)
 	for i := range lists {
 		lists[i] = make(List, 0, k)
@@ -62,7 +71,7 @@ func Graph(ctx context.Context, rows vector.Rows, k, threads int) ([]List, error
 	if rows.Len > mostExact {
 		forest = make([][][]int, trees)
 		err := parallel.ForContext(ctx, trees, threads, func(tree int) {
-			forest[tree] = split(rows, subset.All(rows.Len), random.New(random.PurposeReview, uint64(tree)))
+			forest[tree] = split(rows, subset.All(rows.Len), random.New(random.PurposeReview, uint64(tree)), done)
 		})
 		if err != nil {
 			return nil, err
@@ -78,6 +87,7 @@ func Graph(ctx context.Context, rows vector.Rows, k, threads int) ([]List, error
 				i := leaf[at]
 				lists[i] = lists[i].offer(leaf, cosines, i)
 			})
+			done(leaf)
 		})
 		if err != nil {
 			return nil, err
@@ -86,9 +96,10 @@ func Graph(ctx context.Context, rows vector.Rows, k, threads int) ([]List, error
 	return lists, nil
 }
 
-// split halves the indices along the main axis of a random sample until the parts fit a leaf. It reorders them.
-func split(rows vector.Rows, indices []int, r *random.Stream) (leaves [][]int) {
+// split halves the indices along the main axis of a random sample until the parts fit a leaf. It reorders them, and calls done with each leaf.
+func split(rows vector.Rows, indices []int, r *random.Stream, done func(leaf []int)) (leaves [][]int) {
 	if len(indices) <= leafSize {
+		done(indices)
 		return [][]int{indices}
 	}
 	sample := make([]int, 64)
@@ -101,5 +112,5 @@ func split(rows vector.Rows, indices []int, r *random.Stream) (leaves [][]int) {
 	}
 	copy(indices, subset.Pick(indices, subset.Order(along)))
 	half := len(indices) / 2
-	return append(split(rows, indices[:half], r), split(rows, indices[half:], r)...)
+	return append(split(rows, indices[:half], r, done), split(rows, indices[half:], r, done)...)
 }

@@ -17,7 +17,7 @@ func TestGraphAgreesWithSearch(t *testing.T) {
 		values[i] = float32(r.Normal())
 	}
 	rows, _ := vector.Flat(values, width).Directions()
-	graph, err := neighbour.Graph(t.Context(), rows, k, 3)
+	graph, err := neighbour.Graph(t.Context(), rows, k, 3, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sync/atomic"
 
 	"pupil/internal/base/parallel"
 	"pupil/internal/data/duplicate"
@@ -34,35 +35,52 @@ func (s *space) named() (links []link) {
 // turned links the images of a class where one is the other, turned by right angles or mirrored. Across classes the turn may be what they differ by.
 func (s *space) turned(ctx context.Context) ([]link, error) {
 	const tried, similar = 4, 0.8
-	const width = len(duplicate.Spectrum{})
-	spectra := make([]float32, len(s.images)*width)
-	err := parallel.ForContext(ctx, len(s.images), s.threads, func(i int) {
-		if p := s.images[i].Pixels; p != nil && !p.Blank() {
-			*(*duplicate.Spectrum)(spectra[i*width:]) = new(p.thumbnail()).Spectrum()
-		}
-	})
-	if err != nil || !slices.ContainsFunc(spectra, func(v float32) bool { return v != 0 }) {
+	spectra, err := s.spectra(ctx)
+	if err != nil || spectra.Len == 0 {
 		return nil, err
 	}
-	units, _ := vector.Flat(spectra, width).Directions()
-	lists, err := neighbour.Graph(ctx, units, tried, s.threads)
+	units, _ := spectra.Directions()
+	lists, err := neighbour.Graph(ctx, units, tried, s.threads, s.meter.stage(turnedShare))
 	if err != nil {
 		return nil, err
 	}
-	var pairs []link
+	var pairs []pair
 	for i, near := range lists {
 		for _, n := range near {
 			j := int(n.Index)
 			if a, b := &s.images[i], &s.images[j]; n.Cosine >= similar && compatible(a.Label, b.Label) && a.Pixels != nil && b.Pixels != nil {
-				pairs = append(pairs, link{a: min(i, j), b: max(i, j), reason: "turned or mirrored"})
+				pairs = append(pairs, newPair(i, j, 0))
 			}
 		}
 	}
-	slices.SortFunc(pairs, func(x, y link) int { return cmp.Or(x.a-y.a, x.b-y.b) })
+	slices.SortFunc(pairs, func(x, y pair) int { return int(cmp.Or(x.a-y.a, x.b-y.b)) })
 	pairs = slices.Compact(pairs)
 	err = parallel.ForContext(ctx, len(pairs), s.threads, func(i int) {
 		a, b := s.images[pairs[i].a].Pixels, s.images[pairs[i].b].Pixels
 		pairs[i].strength = min(duplicate.Turned(new(a.thumbnail()), new(b.thumbnail())), 0.999)
 	})
-	return slices.DeleteFunc(pairs, func(l link) bool { return l.strength < duplicate.Certain }), err
+	return linked(pairs, "turned or mirrored", func(l pair) bool { return l.strength < duplicate.Certain }), err
+}
+
+// spectra returns those of all images, or no rows if none has any. They lie where the thumbnails do.
+func (s *space) spectra(ctx context.Context) (vector.Rows, error) {
+	var spill *Spill
+	if p := s.images[0].Pixels; p != nil {
+		spill = p.spill
+	}
+	var some atomic.Bool
+	advance := s.meter.stage(spectraShare)
+	rows, err := spill.matrix(ctx, len(s.images), len(duplicate.Spectrum{}), s.threads, func(to []float32, i int) {
+		if p := s.images[i].Pixels; p != nil && !p.Blank() {
+			*(*duplicate.Spectrum)(to) = new(p.thumbnail()).Spectrum()
+		}
+		if slices.ContainsFunc(to, func(v float32) bool { return v != 0 }) {
+			some.Store(true)
+		}
+		advance(1 / float64(len(s.images)))
+	})
+	if !some.Load() {
+		return vector.Rows{}, err
+	}
+	return rows, err
 }

@@ -27,6 +27,24 @@ type link struct {
 	reason   string
 }
 
+// pair is a possible link, in less than a third of the memory.
+type pair struct {
+	a, b     int32
+	strength float32
+}
+
+func newPair(i, j int, strength float32) pair {
+	return pair{int32(min(i, j)), int32(max(i, j)), strength}
+}
+
+// linked returns links for the pairs that drop does not reject.
+func linked(pairs []pair, reason string, drop func(pair) bool) (links []link) {
+	for _, p := range slices.DeleteFunc(pairs, drop) {
+		links = append(links, link{int(p.a), int(p.b), p.strength, reason})
+	}
+	return links
+}
+
 // joined returns a copy of p in which linked parts are merged.
 func joined(p subset.Partition, links iter.Seq[link]) subset.Partition {
 	p = slices.Clone(p)
@@ -73,14 +91,18 @@ func (r reviewer) findGroups(ctx context.Context) (copies, groups subset.Partiti
 func (s *space) copies(ctx context.Context, videos, clips subset.Partition) (copies, frames []link, err error) {
 	copies = slices.Concat(s.identical(), s.named())
 	files := joined(subset.All(len(s.images)), slices.Values(copies))
+	turned, err := s.turned(ctx)
+	if err == nil {
+		err = s.findNeighbours(ctx) // which take much memory, and so come as late as they can
+	}
+	if err != nil {
+		return nil, nil, err
+	}
 	edits, err := s.edits(ctx, files)
 	if err != nil {
 		return nil, nil, err
 	}
-	turned, err := s.turned(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
+	s.meter.finish()
 	turned = slices.DeleteFunc(turned, func(l link) bool { return files.Root(l.a) == files.Root(l.b) })
 	edits = append(edits, turned...)
 	chains, lengths, turns := joined(files, slices.Values(edits)), make([]int, len(s.images)), map[int]int{}
@@ -122,23 +144,25 @@ func (s *space) identical() (links []link) {
 // similar, so their pixels decide.
 func (s *space) edits(ctx context.Context, files subset.Partition) ([]link, error) {
 	const tried, similar = 3, 0.45
-	pairs := make([]link, 0, tried*len(s.images))
+	pairs := make([]pair, 0, tried*len(s.images))
 	for i, near := range s.neighbours {
 		left := tried
 		for _, n := range near {
 			if j := int(n.Index); left > 0 && n.Cosine >= similar && files.Root(i) != files.Root(j) {
-				pairs, left = append(pairs, link{min(i, j), max(i, j), n.Cosine, "resized, cropped or edited"}), left-1
+				pairs, left = append(pairs, newPair(i, j, n.Cosine)), left-1
 			}
 		}
 	}
-	slices.SortFunc(pairs, func(x, y link) int { return cmp.Or(cmp.Compare(y.strength, x.strength), x.a-y.a, x.b-y.b) })
+	slices.SortFunc(pairs, func(x, y pair) int { return cmp.Or(cmp.Compare(y.strength, x.strength), int(x.a-y.a), int(x.b-y.b)) })
 	pairs = slices.Compact(pairs)
 	crops := mostCrops
 	if !s.semantic { // without features only slight crops are neighbours, and they sort first
 		crops /= 10
 	}
+	advance := s.meter.stage(editsShare)
 	err := parallel.ForContext(ctx, len(pairs), s.threads, func(i int) {
-		crowded := s.inCrowd(pairs[i]) // whose pixels are alike too
+		defer advance(1 / float64(len(pairs)))
+		crowded := s.inCrowd(link{a: int(pairs[i].a), b: int(pairs[i].b), strength: pairs[i].strength}) // whose pixels are alike too
 		pairs[i].strength = 0
 		if a, b := s.images[pairs[i].a].Pixels, s.images[pairs[i].b].Pixels; a != nil && b != nil && !a.Blank() && !b.Blank() {
 			pairs[i].strength = min(duplicate.Likeness(new(a.thumbnail()), new(b.thumbnail()), i < crops), 0.999)
@@ -147,7 +171,7 @@ func (s *space) edits(ctx context.Context, files subset.Partition) ([]link, erro
 			pairs[i].strength = 0
 		}
 	})
-	return slices.DeleteFunc(pairs, func(l link) bool {
+	return linked(pairs, "resized, cropped or edited", func(l pair) bool {
 		a, b := s.images[l.a], s.images[l.b]
 		return l.strength < duplicate.Likely || l.strength < duplicate.Certain && (!s.semantic || a.Label != b.Label || a.Target != b.Target)
 	}), err

@@ -20,10 +20,10 @@ type Pixels struct {
 	spill *Spill
 	at    int64
 
-	aspect      float32 // width / height
-	side        int     // the shorter one
-	dark, light uint8   // see [levels]
 	sharpness   float64 // see [sharpness]
+	aspect      float32 // width / height
+	side        int32   // the shorter one
+	dark, light uint8   // see [levels]
 }
 
 // Measure decodes an image and summarises it.
@@ -37,8 +37,8 @@ func Measure(data []byte) (*Pixels, error) {
 
 // Summarise is Measure for an image that is decoded in grey.
 func Summarise(m *augment.Image) *Pixels {
-	p := &Pixels{aspect: float32(m.Width) / float32(m.Height), side: min(m.Width, m.Height)}
-	if factor := p.side / MeasuredSide; factor > 1 {
+	p := &Pixels{aspect: float32(m.Width) / float32(m.Height), side: int32(min(m.Width, m.Height))}
+	if factor := int(p.side) / MeasuredSide; factor > 1 {
 		m = shrink(m, m.Width/factor, m.Height/factor)
 	}
 	p.thumb = (*[duplicate.Side * duplicate.Side]uint8)(shrink(m, duplicate.Side, duplicate.Side).Pix)

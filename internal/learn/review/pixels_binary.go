@@ -16,14 +16,14 @@ type storedPixels struct {
 
 // AppendBinary implements [encoding.BinaryAppender].
 func (p *Pixels) AppendBinary(to []byte) ([]byte, error) {
-	return binary.Append(to, binary.LittleEndian, storedPixels{p.thumbnail(), int32(p.side), p.dark, p.light, p.sharpness})
+	return binary.Append(to, binary.LittleEndian, storedPixels{p.thumbnail(), p.side, p.dark, p.light, p.sharpness})
 }
 
 // UnmarshalBinary implements [encoding.BinaryUnmarshaler].
 func (p *Pixels) UnmarshalBinary(data []byte) error {
 	var s storedPixels
 	_, err := binary.Decode(data, binary.LittleEndian, &s)
-	*p = Pixels{thumb: new(s.Thumb.Pix), aspect: s.Thumb.Aspect, side: int(s.Side), dark: s.Dark, light: s.Light, sharpness: s.Sharpness}
+	*p = Pixels{thumb: new(s.Thumb.Pix), aspect: s.Thumb.Aspect, side: s.Side, dark: s.Dark, light: s.Light, sharpness: s.Sharpness}
 	return err
 }
 

@@ -20,11 +20,11 @@ type Picture struct {
 	Label  int       // -1: none
 	Target string    // the label for another task than classes; "": none
 	Group  string    // the user's, such as a patient; "": none
-	Test   bool      // it belongs to the user's test set
 	Sum    string    // checksum of the file; "": not known
 	Taken  time.Time // zero: not known
 	Pixels *Pixels   // nil: not known
 
+	Test      bool // it belongs to the user's test set
 	Predicted bool // its label is a model's answer, which is reviewed but measures nothing
 }
 
@@ -46,6 +46,9 @@ type Set struct {
 type Options struct {
 	Next    int // unlabelled images to choose for labelling, up to MaxNext
 	Threads int // 0: one
+
+	// Progress is told how far the search for copies and series is, counted in images. One goroutine calls it at a time. It may be nil.
+	Progress func(done, total int)
 }
 
 // Kind is a kind of finding.
@@ -102,7 +105,7 @@ func Run(ctx context.Context, set Set, o Options) (*Report, error) {
 	if err := set.validate(o); err != nil {
 		return nil, err
 	}
-	s, err := newSpace(ctx, set, o.Threads)
+	s, err := newSpace(set, o)
 	if err != nil {
 		return nil, err
 	}

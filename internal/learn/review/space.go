@@ -21,6 +21,7 @@ type space struct {
 	members  [][]int // the images of each class
 	omitted  int
 	threads  int
+	meter    *meter
 	semantic bool // the vectors come from a network, not from pixels
 
 	vectors    vector.Rows
@@ -30,18 +31,23 @@ type space struct {
 	judged     []float32 // each image's uncertainty, from a Judge; nil: none
 }
 
-func newSpace(ctx context.Context, set Set, threads int) (s *space, err error) {
-	s = &space{images: set.Images, classes: set.Classes, omitted: max(0, set.Omitted), threads: threads, semantic: set.Features != nil || set.Rows != nil}
+// newSpace returns a space that has no neighbours yet.
+func newSpace(set Set, o Options) (*space, error) {
+	s := &space{images: set.Images, classes: set.Classes, omitted: max(0, set.Omitted), threads: o.Threads, semantic: set.Features != nil || set.Rows != nil}
+	s.meter = &meter{report: o.Progress, images: len(s.images)}
 	s.members = subset.ByClass(s.labels(subset.All(len(s.images))), s.classes)
 	s.vectors, s.lengths = set.vectors().Directions()
 	if slices.ContainsFunc(s.lengths, func(length float32) bool { return !(length < 1e15) }) {
 		return nil, errors.New("the features contain huge values or NaN")
 	}
-	if s.neighbours, err = neighbour.Graph(ctx, s.vectors, neighbours, threads); err != nil {
-		return nil, err
-	}
-	s.crowded = s.crowds()
 	return s, nil
+}
+
+func (s *space) findNeighbours(ctx context.Context) (err error) {
+	if s.neighbours, err = neighbour.Graph(ctx, s.vectors, neighbours, s.threads, s.meter.stage(neighboursShare)); err == nil {
+		s.crowded = s.crowds()
+	}
+	return err
 }
 
 // vectors returns the features, or coarse pixels if there are none.

@@ -1,12 +1,16 @@
 package review
 
 import (
+	"context"
 	"fmt"
 	"runtime"
 	"sync/atomic"
+	"unsafe"
 
+	"pupil/internal/base/parallel"
 	"pupil/internal/base/system"
 	"pupil/internal/data/duplicate"
+	"pupil/internal/kernel/vector"
 )
 
 // Spill keeps the thumbnails of a large collection in a temporary file, since they would take most of its memory. It is safe for concurrent use, and the
@@ -40,6 +44,37 @@ func (s *Spill) Take(p *Pixels) {
 	}
 }
 
+// matrix returns the rows that fill writes over zeros, from any thread. They lie in the file, if there is room.
+func (s *Spill) matrix(ctx context.Context, rows, width, threads int, fill func(to []float32, i int)) (vector.Rows, error) {
+	if s != nil {
+		size := int64(4 * width)
+		start := s.end.Add(int64(rows)*size) - int64(rows)*size
+		var full atomic.Bool
+		err := parallel.ForContext(ctx, rows, threads, func(i int) {
+			row := make([]float32, width)
+			fill(row, i)
+			if _, err := s.file.WriteAt(asBytes(row), start+int64(i)*size); err != nil {
+				full.Store(true)
+			}
+		})
+		if !full.Load() {
+			return vector.Rows{Len: rows, Width: width, Read: func(to []float32, i int) { s.read(asBytes(to[:width]), start+int64(i)*size) }}, err
+		}
+	}
+	values := make([]float32, rows*width)
+	return vector.Flat(values, width), parallel.ForContext(ctx, rows, threads, func(i int) { fill(values[i*width:][:width], i) })
+}
+
+func asBytes(values []float32) []byte {
+	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(values))), 4*len(values))
+}
+
+func (s *Spill) read(to []byte, at int64) {
+	if _, err := s.file.ReadAt(to, at); err != nil {
+		s.failed.Store(new(err))
+	}
+}
+
 // Err reports a thumbnail that could not be read back. A review that used it is not valid.
 func (s *Spill) Err() error {
 	if s == nil || s.failed.Load() == nil {
@@ -52,8 +87,8 @@ func (p *Pixels) thumbnail() (t duplicate.Thumbnail) {
 	t.Aspect = p.aspect
 	if p.thumb != nil {
 		t.Pix = *p.thumb
-	} else if _, err := p.spill.file.ReadAt(t.Pix[:], p.at); err != nil {
-		p.spill.failed.Store(new(err))
+	} else {
+		p.spill.read(t.Pix[:], p.at)
 	}
 	return t
 }

@@ -1,6 +1,7 @@
 package review
 
 import (
+	"slices"
 	"testing"
 
 	"pupil/internal/data/duplicate"
@@ -28,5 +29,17 @@ func TestSpilledThumbnailsComeBack(t *testing.T) {
 	}
 	if s.Err() == nil {
 		t.Error("a failed read is not reported")
+	}
+}
+
+func TestSpilledMatrixComesBack(t *testing.T) {
+	const rows, width = 50, 3
+	fill := func(to []float32, i int) { to[i%width] = float32(i) + 0.5 }
+	var none *Spill
+	want, _ := none.matrix(t.Context(), rows, width, 1, fill)
+	s := NewSpill()
+	got, err := s.matrix(t.Context(), rows, width, 4, fill)
+	if err != nil || s.end.Load() != 4*rows*width || !slices.Equal(got.Copy(nil), want.Copy(nil)) || s.Err() != nil {
+		t.Errorf("%d bytes in the file give %v, want %v: %v, %v", s.end.Load(), got.Copy(nil), want.Copy(nil), err, s.Err())
 	}
 }

@@ -1,0 +1,4 @@
+package dataset
+
+// PackedStamp is what an interrupted import compares.
+func (m Image) PackedStamp() string { return m.stamp() }
