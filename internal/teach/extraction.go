@@ -31,7 +31,7 @@ type ExtractConfig struct {
 	Cache    *featurecache.Cache
 	Store    storage.Bucket        // holds the features meanwhile; nil: memory does
 	Progress func(done, total int) // may be nil
-	Until    time.Time             // when to stop; zero: when all images are done
+	Until    time.Time             // when to stop, once the pace is known; zero: when all images are done
 }
 
 var errTimeIsUp = errors.New("the time limit was reached")
@@ -155,7 +155,9 @@ func (x *Extractor) extract(ctx context.Context, numbers []int, c ExtractConfig)
 		if r.Broken == nil {
 			s.numbers = append(s.numbers, image)
 		}
-		c.progress(s)
+		if c.progress(s); s.Seen-s.Cached <= x.round() {
+			return nil
+		}
 		return c.check()
 	})
 	if err != nil && !errors.Is(err, errTimeIsUp) {
@@ -163,6 +165,18 @@ func (x *Extractor) extract(ctx context.Context, numbers []int, c ExtractConfig)
 	}
 	slices.Sort(s.numbers)
 	return s, nil
+}
+
+// round is how many images are computed before the first of them is done. A pace is measured from then on, so it takes one image more than that.
+func (x *Extractor) round() int {
+	images := max(1, x.threads)
+	if !x.detects() { // a detector has no batches
+		images *= extractBatch
+	}
+	if x.second != nil {
+		return max(images, turn)
+	}
+	return images
 }
 
 // computeUnkept is computeBoth, but leaves the images whose features the job has kept to the second teacher alone.

@@ -34,9 +34,11 @@ func (x *Extractor) headFeatures(ctx context.Context, numbers []int) ([]float32,
 	return SideBySide(first, second, len(numbers)), nil
 }
 
+// turn is how many images one of two teachers computes before the other does.
+const turn = 64
+
 // computeBoth is compute for both teachers. They take turns, so that both have seen every image that done was called for, whenever it stops them.
 func (x *Extractor) computeBoth(ctx context.Context, numbers []int, done func(image int, r model.Result) error) error {
-	const turn = 64 // images
 	if x.namer != nil {
 		return x.computeAndName(ctx, numbers, done)
 	}

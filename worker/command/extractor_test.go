@@ -7,12 +7,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"pupil/internal/job"
 	"pupil/internal/job/setup"
 	"pupil/internal/job/wire"
 	"pupil/internal/learn/stored"
 	"pupil/internal/teach"
+	"pupil/internal/teach/extract"
 	"pupil/storage"
 	"pupil/storage/mem"
 )
@@ -163,5 +165,31 @@ func TestLookerResults(t *testing.T) {
 	}
 	if _, err := setup.OpenRun(t.Context(), j.Spec, run); err == nil || !strings.Contains(err.Error(), "no student") {
 		t.Errorf("opened for training: %v", err)
+	}
+}
+
+// A teacher whose time is up before its first image still gets beyond the first batches, which arrive all at once and so show no pace.
+func TestALateTeacherShowsItsPace(t *testing.T) {
+	const batch = 4
+	spec, err := job.Load(headJob(t, reader(t, "siglip"), 3), []string{`teacher.head.prompt=""`})
+	if err != nil {
+		t.Fatal(err)
+	}
+	j, err := setup.Open(t.Context(), spec)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := teach.Extract(t.Context(), j, teach.ExtractConfig{Threads: 1, Until: time.Unix(1, 0)})
+	if err != nil || s.Seen != batch+1 || s.Wanted <= s.Seen {
+		t.Fatalf("%+v, %v; want %d of more images", s, err, batch+1)
+	}
+	for _, trial := range []bool{false, true} {
+		r, err := extract.Teach(t.Context(), spec, extract.TeachConfig{Trial: trial, Minutes: 1e-9, Progress: func(int, int) {}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r.Seen <= batch && r.Seen < r.Images {
+			t.Errorf("in a trial %t: the pace is that of %d of %d images", trial, r.Seen, r.Images)
+		}
 	}
 }

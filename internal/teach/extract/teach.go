@@ -25,7 +25,7 @@ type TeachConfig struct {
 	Trial    bool           // use only the labelled images, and cross-validate the head on them
 	HeldOut  bool           // extract the held-out images' features too
 	Sheet    string         // a PNG to write, with some unlabelled images of each class; "": none
-	Minutes  float64        // after which it makes do with the images so far; 0: no limit
+	Minutes  float64        // after which it makes do with the images so far, if these show its pace; 0: no limit
 	Store    storage.Bucket // holds the features; nil: memory does
 	Progress func(done, total int)
 }
@@ -50,9 +50,7 @@ func Teach(ctx context.Context, spec *job.Spec, t TeachConfig) (*Result, error) 
 
 func runTeacher(ctx context.Context, open func(context.Context) (*setup.Job, error), t TeachConfig) (l *Result, err error) {
 	c := teach.ExtractConfig{Threads: system.Threads(), Store: t.Store}
-	if t.Minutes > 0 {
-		c.Until = pause.Now().Add(time.Duration(t.Minutes * float64(time.Minute)))
-	}
+	began := pause.Now()
 	if c.Cache, err = userCache(); err != nil {
 		return nil, err
 	}
@@ -60,8 +58,11 @@ func runTeacher(ctx context.Context, open func(context.Context) (*setup.Job, err
 	if err != nil {
 		return nil, err
 	}
-	if j.TeacherFile != nil { // A file of features leaves nothing to compute.
-		c.Until = time.Time{}
+	if t.Trial { // Its few seconds are for the images, and opening may take them all.
+		began = pause.Now()
+	}
+	if t.Minutes > 0 && j.TeacherFile == nil { // A file of features leaves nothing to compute.
+		c.Until = began.Add(time.Duration(t.Minutes * float64(time.Minute)))
 	}
 	l, held := &Result{}, &images.Set{}
 	if t.HeldOut && j.Spec.Teacher.Head.Detect {
@@ -77,8 +78,8 @@ func runTeacher(ctx context.Context, open func(context.Context) (*setup.Job, err
 	}
 	first := sync.OnceValue(pause.Now) // the pace leaves out loading, and the text tower
 	c.Progress = func(done, total int) {
-		began := first()
-		l.Seconds = pause.Now().Sub(began).Seconds()
+		since := first()
+		l.Seconds = pause.Now().Sub(since).Seconds()
 		t.Progress(done, total+held.Count)
 	}
 	var sheet sheetWriter
