@@ -90,8 +90,11 @@ func decideLook(s *State, r *Run, p *pool, kernel string) (Decision, string) {
 	_, free := p.candidates(r)
 	free = slices.DeleteFunc(free, func(id string) bool { return !s.Worker(id).supports(kernel) })
 	slices.SortStableFunc(free, s.byShardTime)
+	if r.Packs() && r.Look.Images == 0 && len(held) > 0 { // One worker lists the images, and leaves the list for the others.
+		free = nil
+	}
 	if shard, ok := r.Look.due(held); ok && len(free) > 0 && r.takesLooker(len(held)) {
-		if shard == wire.Gather && r.Packs() { // those that have waited would have to list the images again
+		if shard == wire.Gather && r.Packs() { // those that have waited would have to read the list of images again
 			slices.SortStableFunc(free, s.lastDoneFirst)
 		}
 		return Decision{Kind: DoLook, Run: r.Run, Command: ShardAssigned{Worker: free[0], Run: r.Run, Shard: shard, Kernel: kernel}}, "worker " + free[0] + " is free"

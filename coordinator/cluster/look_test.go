@@ -67,7 +67,7 @@ func TestLookUnderAnySequence(t *testing.T) {
 	}
 }
 
-// Listing a large bucket takes minutes, and only the worker that has packed the last shard still has the list.
+// Reading the list of a large bucket takes long, and only the worker that has packed the last shard still has the list.
 func TestLastPackerGathers(t *testing.T) {
 	s, now := cluster.New(), time.Unix(1, 0)
 	apply := func(c cluster.Command) {
@@ -77,8 +77,8 @@ func TestLastPackerGathers(t *testing.T) {
 	apply(cluster.Join{Worker: "fast", Session: "s"})
 	apply(cluster.Join{Worker: "slow", Session: "s"})
 	apply(cluster.Submit{Run: "a", Spec: &job.Spec{Lanes: 1, Pack: &job.Pack{}}, MinWorkers: 1, Restore: -1})
-	for _, id := range []string{"fast", "slow"} {
-		apply(cluster.Looked{Worker: id, Session: "s", Turn: s.Worker(id).Task.Turn, Images: 64})
+	for _, id := range []string{"fast", "fast", "slow"} { // The first shard is packed alone.
+		apply(cluster.Looked{Worker: id, Session: "s", Turn: s.Worker(id).Task.Turn, Images: 96})
 	}
 	if task := s.Worker("slow").Task; task.Run != "a" || task.Shard != wire.Gather {
 		t.Errorf("the last packer has %+v", task)

@@ -31,7 +31,7 @@ func (s *server) allowed(sub cluster.Submission) error {
 	}
 	if p := sub.Spec.Pack; p != nil {
 		places = append(places, []struct{ what, url string }{
-			{"pack.images", p.Images}, {"pack.unlabelled", p.Unlabelled}, {"pack.labels", p.LabelFile()}, {"pack.faces", p.Faces},
+			{"pack.images", p.Images}, {"pack.unlabelled", p.Unlabelled}, {"pack.labels", p.LabelFile()}, {"pack.faces", p.Faces}, {"pack.listing", p.Listing},
 		}...)
 	}
 	for _, p := range places {

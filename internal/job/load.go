@@ -137,7 +137,7 @@ func (s *Spec) locations() []location {
 	}
 	if s.Pack != nil {
 		l = append(l, location{"pack.images", &s.Pack.Images, false}, location{"pack.unlabelled", &s.Pack.Unlabelled, false})
-		l = append(l, location{"pack.faces", &s.Pack.Faces, false})
+		l = append(l, location{"pack.faces", &s.Pack.Faces, false}, location{"pack.listing", &s.Pack.Listing, false})
 	}
 	if s.Teacher != nil {
 		l = append(l, location{"teacher.model", &s.Teacher.Model, true}, location{"teacher.store", &s.Teacher.Store, false})

@@ -27,6 +27,8 @@ type Pack struct {
 
 	Faces string `yaml:"faces" json:"faces,omitempty"` // a folder that says how to cut faces out of the images; "": they are packed whole
 
+	Listing string `yaml:"listing" json:"listing,omitempty"` // a folder in which a plan leaves its listing of the buckets; "": there is none
+
 	For string `yaml:"for" json:"for,omitempty"` // "": for other runs
 }
 
@@ -81,6 +83,10 @@ func packFields() []Field {
 		{
 			Path: "pack.faces", Type: TypeLocation, Default: `""`,
 			Meaning: "Pack the images' aligned faces instead. This folder has YuNet as finder.onnx, and a config.json with the faces' size and landmarks.",
+		},
+		{
+			Path: "pack.listing", Type: TypeLocation, Default: `""`,
+			Meaning: "A folder in which a run for a plan leaves its list of the buckets' objects. A later run takes that list, if it is there, instead of making one.",
 		},
 		{
 			Path: "pack.for", Type: TypeChoice, Values: []string{PackForTrain, PackForPlan, PackForUpdate}, Default: `""`,

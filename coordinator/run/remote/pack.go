@@ -117,19 +117,24 @@ func packingJob(section *job.Pack, root string) (*job.Spec, error) {
 
 // sample has the workers count a job's images and pack a sample. The job that is made of the result packs all images itself.
 func (c Client) sample(ctx context.Context, images plan.Config) (*plan.Packed, error) {
-	section := groupedSection(images, job.PackForPlan)
-	p, err := c.readBucket(ctx, "sample", section)
-	if err != nil {
-		return nil, err
-	}
 	info, err := c.API.Storage(ctx)
 	if err != nil {
 		return nil, err
 	}
-	rest := *p
-	if rest.Train, rest.Test, err = newDatasets(info.URL); err != nil {
+	train, test, err := newDatasets(info.URL)
+	if err != nil {
 		return nil, err
 	}
+	section := groupedSection(images, job.PackForPlan)
+	if section.Listing, _, err = location.Split(train); err != nil { // which is deleted with the job's datasets
+		return nil, err
+	}
+	p, err := c.readBucket(ctx, "sample", section)
+	if err != nil {
+		return nil, err
+	}
+	rest := *p
+	rest.Train, rest.Test = train, test
 	rest.Rest = new(*section)
 	rest.Rest.For = job.PackForTrain
 	rest.Open = func(url string) storage.Bucket { // the samples stand in for the datasets that are yet to be packed

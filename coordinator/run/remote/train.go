@@ -218,6 +218,7 @@ func (t *Training) checkImages(spec *job.Spec) error {
 		return usage.Errorf("run %s already exists, with other images; choose another --run, or fetch it with coordinator download", t.name)
 	}
 	want := packSection(t.options.Job, job.PackForTrain)
+	want.Listing = spec.Pack.Listing
 	if want.Limit, want.FindGroups = spec.Pack.Limit, spec.Pack.FindGroups && t.options.Job.Groups == ""; *spec.Pack != *want {
 		return usage.Errorf("run %s has packed other images, or with other flags; choose another --run or folder", t.name)
 	}

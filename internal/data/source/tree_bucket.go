@@ -83,13 +83,19 @@ func (o *objects) read(ctx context.Context, name string, l bounded.Limit) (data 
 }
 
 func (o *objects) list(ctx context.Context) ([]leaf, []imagefile.Refusal, error) {
+	found, err := remembered(ctx, o.origin(""), func() (listing, error) { return o.listAfresh(ctx) })
+	o.listed = found.leaves
+	return found.leaves, found.refused, err
+}
+
+func (o *objects) listAfresh(ctx context.Context) (listing, error) {
 	prefix := o.base
 	if prefix != "" {
 		prefix += "/"
 	}
 	found, refused, err := o.listAll(ctx, prefix)
 	if err != nil {
-		return nil, nil, err
+		return listing{}, err
 	}
 	out := make([]leaf, 0, len(found))
 	for _, x := range found {
@@ -99,8 +105,7 @@ func (o *objects) list(ctx context.Context) ([]leaf, []imagefile.Refusal, error)
 		}
 	}
 	slices.SortFunc(out, func(a, b leaf) int { return comparePaths(a.path, b.path) })
-	o.listed = out
-	return out, refused, nil
+	return listing{out, refused}, nil
 }
 
 // listAll lists objects. It refuses images whose keys are too long for a dataset, or contain // or a backslash.

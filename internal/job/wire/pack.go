@@ -51,3 +51,6 @@ type LeftOut struct {
 	Origin string `json:"origin"`
 	Reason string `json:"reason"`
 }
+
+// ListingName is the file with the objects of a job's buckets. It is in the folder of pack.listing, or in the storage of a run that packs.
+const ListingName = "listing.gz"

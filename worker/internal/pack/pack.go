@@ -1,4 +1,4 @@
-// Package pack runs a job with a pack section. Each worker lists the images itself and packs the shards that it is given, and one of them finishes the datasets.
+// Package pack runs a job with a pack section. The first worker lists the images for all. Each packs the shards that it is given, and one of them finishes the datasets.
 package pack
 
 import (
@@ -79,7 +79,11 @@ func Open(ctx context.Context, spec *job.Spec, run storage.Bucket, threads int) 
 			return nil, fmt.Errorf("pack.faces: %w", err)
 		}
 	}
-	train, test, err := p.list(ctx, spec.Pack)
+	listings := readListings(ctx, spec.Pack, run)
+	train, test, err := p.list(source.WithListings(ctx, listings), spec.Pack)
+	if err == nil { // else the user may put the images in order, and resume the run
+		err = storeListings(ctx, spec.Pack, run, listings)
+	}
 	if err == nil && p.purpose == job.PackForPlan {
 		p.reduceToSample(train, test)
 	}
