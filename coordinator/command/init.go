@@ -240,7 +240,7 @@ func checkLimit(cmd *cobra.Command, flag string, limit float64) error {
 }
 
 func initJob(cmd *cobra.Command, c plan.Config, machines *machineFlags, asJSON bool) error {
-	if c.ForCluster && remote.WorkersPack(c) {
+	if c.ForCluster && remote.WorkersPack(c) && len(c.Sites) == 0 { // a site's images may be packed only once the teacher has been tried on them
 		err := machines.client.use(func(client *api.Client) (err error) {
 			c.Packed, err = remoteOf(cmd, client).Pack(cmd.Context(), remote.RunName("pack"), c)
 			return err

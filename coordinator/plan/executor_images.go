@@ -90,7 +90,8 @@ func (c *executor) extend(ctx context.Context, d draft) (split, error) {
 		c.counted = true
 		c.explain(fmt.Sprintf("planning on a sample of %d of the %s", s.train.images, plural.Count(all.Train, "image")))
 	}
-	s.sampled, s.train, s.final = s.train.images, part{p.Train, all.Train - d.teacher.omitted, s.train.data}, p.Rest == nil || c.outdated
+	withheld := p.countSites(&s, d)
+	s.sampled, s.train, s.final = s.train.images, part{p.Train, all.Train - d.teacher.omitted - withheld, s.train.data}, p.Rest == nil || c.outdated
 	s.partial, s.channels, s.byClass, s.targets, s.unlabelled = all.Partial, train.Manifest().Channels, all.Classes, all.Targets, 0
 	if d.survey.given.head {
 		s.unlabelled = s.train.images - all.Targets
@@ -108,9 +109,24 @@ func (c *executor) extend(ctx context.Context, d draft) (split, error) {
 	}
 	if p.Rest != nil {
 		s.pack = new(*p.Rest)
-		s.pack.Limit = cmp.Or(d.teacher.kept, s.pack.Limit)
+		s.pack.Limit, s.pack.Withheld = cmp.Or(d.teacher.kept, s.pack.Limit), strings.Join(d.survey.withheld, "/")
 	}
 	return s, nil
+}
+
+// countSites gives a split the numbers of all images of the sites, and returns how many of them the draft withholds.
+func (p *Packed) countSites(s *split, d draft) (withheld int) {
+	if len(p.Report.Sites) == 0 {
+		return 0
+	}
+	s.sites = nil
+	for _, at := range p.Report.Sites {
+		if slices.Contains(d.survey.withheld, at.Name) {
+			at.Train, withheld = at.Train-at.Unlabelled, withheld+at.Unlabelled
+		}
+		s.sites = append(s.sites, Site{at.Name, at.Train, at.HeldOut})
+	}
+	return withheld
 }
 
 // heldOut opens the held-out images, or returns nil if none are packed.

@@ -59,6 +59,9 @@ func scenarios() map[string]scenario {
 	finding := func(rival []int) func(*script, *Config) { // while DINOv2 finds only one class at the site
 		return func(s *script, _ *Config) { s.found = map[string][]int{"dinov2": {200, 0}, "siglip": rival} }
 	}
+	withSite := wire.Packed{
+		Census: &wire.Census{Train: 5050, HeldOut: 110, Classes: []int{25, 25}}, Sites: []wire.PackedSite{{Name: "large", Train: 5000, Unlabelled: 5000, HeldOut: 100}},
+	}
 	inBucket := func(report wire.Packed) func(*script, *Config) {
 		return func(s *script, c *Config) { s.bucket(c, report) }
 	}
@@ -93,6 +96,8 @@ func scenarios() map[string]scenario {
 		"site-in-a-hurry":         {Config: train(3, Config{Pictures: "ample", Sites: []string{"heap"}, Teacher: stock.SigLIP.Address()}), skills: map[string]skill{"siglip": {0.2, 1, 1}}, away: styled},
 		"site-hopeless":           {Config: train(10, atSite), skills: easy, away: hopeless},
 		"site-cluster":            {Config: train(10, atSite), skills: easy, away: styled, where: cluster},
+		"site-bucket":             {Config: train(10, atSite), skills: easy, away: styled, where: inBucket(withSite)},
+		"site-bucket-hopeless":    {Config: train(10, atSite), skills: easy, away: hopeless, where: inBucket(withSite)},
 		"site-update":             {Config: train(0, Config{Sites: []string{"large"}, Update: &Update{From: "old/trained"}}), skills: easy, away: styled},
 		"site-boxes":              {Config: train(10, Config{Pictures: "boxes", Sites: []string{"heap"}})},
 		"unlabelled-weak-teacher": {Config: train(10, Config{Pictures: "ample", Unlabelled: "heap"}), skills: map[string]skill{"": {0.005, 0.87, 0}, "siglip": {0.15, 0.8, 0}}},

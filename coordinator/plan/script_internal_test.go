@@ -207,9 +207,18 @@ func (s *script) busyCluster(c *Config) {
 // bucket makes a job's images the sample of many more, which a cluster's workers have counted.
 func (s *script) bucket(c *Config, report wire.Packed) {
 	s.cluster(c)
+	var atSites []dataset.Image
+	c.Sites = slices.Clone(c.Sites)
+	for i, place := range c.Sites {
+		for _, image := range must(intake.OpenSource(s.t.Context(), place, source.Options{})).Images {
+			image.Name = site.Mark(place, image.Name)
+			atSites = append(atSites, image)
+		}
+		c.Sites[i] = "s3://photos/" + place
+	}
 	sample, source := mem.New(), must(intake.OpenSource(s.t.Context(), c.Pictures, source.Options{}))
 	unlabelled, _, err := partition.Separate(source, nil, false)
-	source.Images = append(source.Images, must(unlabelled, err)...)
+	source.Images = append(append(source.Images, must(unlabelled, err)...), atSites...)
 	if _, _, err := dataset.Import(s.t.Context(), sample, source, dataset.ImportOptions{}); err != nil {
 		s.t.Fatal(err)
 	}

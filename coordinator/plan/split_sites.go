@@ -15,7 +15,6 @@ import (
 // holdOutAtSites adds the sites' labelled images to a selection, and holds out those that measure the student at each site. If a site has too few labels
 // for that, and a teacher gives classes, some unlabelled images are held out to compare the two.
 func (c *selection) holdOutAtSites(ctx context.Context, d draft) error {
-	const enough = 20 // labels of a site
 	s := d.survey
 	if len(s.sites) == 0 {
 		return nil
@@ -26,14 +25,14 @@ func (c *selection) holdOutAtSites(ctx context.Context, d draft) error {
 	old, _ := s.takenOver()
 	for _, name := range s.sites {
 		images, sums := fromSite(name, s.atSites, s.siteSums)
-		count := min((len(images)+1)/2, threshold.SiteImages)
+		count := partition.LabelledAtSite(len(images))
 		if s.holdOut < 0 {
 			count = 0
 		}
 		trained := partition.GroupsOf(old, c.train.Images, c.learned) // the site's unlabelled images are worth more than its measurement
 		learned, held := partition.ByChecksum(images, outside(trained, images, s.unlearned(sums)), nil, count)
 		c.train.Images, c.atSites = slices.Concat(c.train.Images, learned), append(c.atSites, held...)
-		if len(held) >= enough || s.holdOut < 0 || !d.traits().SemiSupervised {
+		if len(held) >= partition.EnoughAtSite || s.holdOut < 0 || !d.traits().SemiSupervised {
 			continue
 		}
 		images, sums = fromSite(name, s.unlabelled, s.checksums)

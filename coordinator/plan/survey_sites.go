@@ -3,7 +3,6 @@ package plan
 import (
 	"context"
 	"fmt"
-	"maps"
 	"path"
 	"path/filepath"
 	"slices"
@@ -15,12 +14,10 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/data/classname"
 	"pupil/internal/data/dataset"
-	"pupil/internal/data/partition"
 	"pupil/internal/data/site"
 	"pupil/internal/data/source"
-	"pupil/internal/data/spelling"
 	"pupil/internal/data/splitname"
-	"pupil/internal/data/target"
+	"pupil/internal/task/sitelabels"
 	"pupil/storage/location"
 )
 
@@ -33,18 +30,17 @@ func (v *surveyor) addSites(ctx context.Context, home, to *dataset.Source) error
 	if len(v.Sites) > 0 && len(home.Classes) == 0 && v.Classes == nil && !v.Detections && !v.Detector {
 		return errSiteNeedsLabels
 	}
-	v.sites, to.Task, to.Classes = siteNames(v.Sites), home.Task, home.Classes
+	v.sites, to.Task, to.Classes = SiteNames(v.Sites), home.Task, home.Classes
+	if v.sample { // which has some images of each site
+		return nil
+	}
 	for i, place := range v.Sites {
-		s, err := v.openSite(ctx, place, home)
+		s, err := v.openSite(ctx, v.sites[i], place, home)
 		if err != nil {
 			return fmt.Errorf("--site: %w", err)
 		}
 		v.warnOtherFiles(s)
-		for _, image := range s.Images {
-			image.Name = site.Mark(v.sites[i], image.Name)
-			to.Images = append(to.Images, image)
-		}
-		to.Refused = append(to.Refused, s.Refused...)
+		to.Images, to.Refused = append(to.Images, s.Images...), append(to.Refused, s.Refused...)
 		labelled := len(slices.DeleteFunc(s.Images, func(image dataset.Image) bool { return !lineage.Labelled(image) }))
 		v.explain(fmt.Sprintf("the site %s is in %s, with %s", v.sites[i], location.Redact(place), plural.Count(labelled, "labelled image")))
 	}
@@ -63,78 +59,20 @@ func (v *surveyor) takeLabelled(s *dataset.Source) (unlabelled []dataset.Image) 
 	return unlabelled
 }
 
-// openSite finds the images of one site. Classes come from the names of its folders, and other labels from its annotations, if it has any.
-func (v *surveyor) openSite(ctx context.Context, place string, home *dataset.Source) (*dataset.Source, error) {
+// openSite finds the images of one site.
+func (v *surveyor) openSite(ctx context.Context, name, place string, home *dataset.Source) (*dataset.Source, error) {
 	defer func(home objectSizes) { v.objects = home }(v.objects)
-	if home.Task == "" {
-		s, err := v.openPlain(ctx, place)
-		if err == nil {
-			v.labelByFolders(s, home.Classes)
-		}
-		return s, err
-	}
-	parts, unannotated := v.openImages(ctx, place, source.Options{Task: home.Task, Assume: v.Assume})
-	if unannotated == nil {
-		return v.joinAnnotated(parts, home), nil
-	}
-	s, err := v.openPlain(ctx, place)
-	if err == nil && len(s.Others) > 0 {
-		v.warn("%s has other files beside its images, but they give no labels, so all its images count as unlabelled: %v", s.Place, unannotated)
-	}
-	return s, err
+	return sitelabels.Reader{
+		Annotated: func() (dataset.Parts, error) {
+			return v.openImages(ctx, place, source.Options{Task: home.Task, Assume: v.Assume})
+		},
+		Plain: func() (*dataset.Source, error) { return v.openPlain(ctx, place) },
+		Warn:  v.warn,
+	}.Read(name, home)
 }
 
-// joinAnnotated makes one source of a site's splits, and warns of the classes that the images from home lack.
-func (v *surveyor) joinAnnotated(parts dataset.Parts, home *dataset.Source) *dataset.Source {
-	all := &dataset.Source{Place: parts[0].Place, Others: parts[0].Others}
-	for _, s := range parts {
-		partition.Respell(s, home.Classes)
-		for _, image := range s.Images {
-			image.Name = path.Join(s.Split, image.Name)
-			all.Images = append(all.Images, image)
-		}
-		all.Refused = append(all.Refused, s.Refused...)
-	}
-	unknown := map[string]bool{}
-	for i, image := range all.Images {
-		if others := subset.Without(target.Shown(image.Target), home.Classes); len(others) > 0 {
-			all.Images[i].Target = ""
-			for _, class := range others {
-				unknown[class] = true
-			}
-		}
-	}
-	if len(unknown) > 0 {
-		v.warn("%s has labels of %s, which the other images lack; the images with these count as unlabelled", all.Place, some(slices.Sorted(maps.Keys(unknown))))
-	}
-	return all
-}
-
-// labelByFolders gives each image the class of the nearest folder above it that is named after one.
-func (v *surveyor) labelByFolders(s *dataset.Source, classes []string) {
-	labels, others, found := map[string]int{}, map[string]bool{}, false
-	for i, image := range s.Images {
-		folders := strings.Split(path.Dir(image.Name), "/")
-		for _, folder := range slices.Backward(folders) {
-			if _, known := labels[folder]; !known {
-				labels[folder] = classname.Index(classes, spelling.Class(folder))
-			}
-			if s.Images[i].Label = labels[folder]; labels[folder] >= 0 || classname.Unlabelled(folder) {
-				break
-			}
-		}
-		if found = found || s.Images[i].Label >= 0; s.Images[i].Label < 0 && folders[0] != "." && !slices.ContainsFunc(folders, classname.Unlabelled) {
-			others[folders[0]] = true
-		}
-	}
-	if found && len(others) > 0 {
-		v.warn("these folders of %s are not named after a class, so their images count as unlabelled ones of your classes: %s", s.Place,
-			some(slices.Sorted(maps.Keys(others))))
-	}
-}
-
-// siteNames names each site after its folder, or after the nearest one above that says more than "images".
-func siteNames(places []string) (names []string) {
+// SiteNames names each site after its folder, or after the nearest one above that says more than "images".
+func SiteNames(places []string) (names []string) {
 	vague := []string{"images", "photos", "pictures", "frames", "data", splitname.Train, splitname.Validation, splitname.Test}
 	for _, place := range places {
 		if place = location.Redact(place); !strings.Contains(place, "://") {

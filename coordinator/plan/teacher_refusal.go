@@ -16,6 +16,7 @@ import (
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/site"
 	"pupil/internal/job/wire"
+	"pupil/storage/location"
 )
 
 // This file keeps unlabelled images from making a student worse.
@@ -89,9 +90,10 @@ func (s *selector) judgeLook(d draft, look *wire.Look) []refusal {
 	return all
 }
 
-// refuse adds a refusal to a list, if there is a reason and the user has given unlabelled images from that place. Images that a cluster has packed stay.
+// refuse adds a refusal to a list, if there is a reason and the user has given unlabelled images from that place. Of the images that a cluster packs, only
+// those of a site can be left out.
 func (s *survey) refuse(all []refusal, name, reason string) []refusal {
-	if images, _ := fromSite(name, s.unlabelled, s.checksums); reason == "" || len(images) == 0 || s.sample {
+	if images, _ := fromSite(name, s.unlabelled, s.checksums); reason == "" || len(images) == 0 || s.sample && !slices.Contains(s.sites, name) {
 		return all
 	}
 	return append(all, refusal{name, reason})
@@ -106,9 +108,9 @@ func (p planner) withhold(d draft) error {
 		images, _ := fromSite(r.site, s.unlabelled, s.checksums)
 		var next []string
 		for _, i := range random.New(random.PurposeLook).Perm(len(images))[:min(listed, len(images))] {
-			next = append(next, images[i].Origin)
+			next = append(next, p.origin(s, images[i]))
 		}
-		what, hint := plural.Count(len(images), "unlabelled image"), ". If they are from another camera or place, try --site first"
+		what, hint := plural.Count(p.unlabelledAt(r.site, len(images)), "unlabelled image"), ". If they are from another camera or place, try --site first"
 		if r.site != "" {
 			what, hint = what+" from "+r.site, ""
 		}
@@ -123,4 +125,24 @@ func (p planner) withhold(d draft) error {
 	}
 	s.given.head = len(s.unlabelled) > 0 || s.update != nil && slices.ContainsFunc(s.update.old.Train.Images, func(image dataset.Image) bool { return !lineage.Labelled(image) })
 	return disk.Write(p.work.path(LabelFile), 0o644, disk.Bytes([]byte(strings.Join(s.toLabel, "\n")+"\n")))
+}
+
+// origin says where the user has an image. One of a sample is only a copy.
+func (p planner) origin(s *survey, image dataset.Image) string {
+	name := site.Of(image.Name)
+	if _, below, marked := strings.Cut(image.Name, site.Mark(name, "")+"/"); marked && s.sample {
+		folder, _, _ := strings.Cut(location.Redact(p.Sites[slices.Index(s.sites, name)]), "?")
+		return strings.TrimSuffix(folder, "/") + "/" + below
+	}
+	return image.Origin
+}
+
+// unlabelledAt counts the unlabelled images of a site, of which the survey has so many.
+func (p planner) unlabelledAt(name string, surveyed int) int {
+	if p.Packed != nil {
+		if at := slices.IndexFunc(p.Packed.Report.Sites, func(s wire.PackedSite) bool { return s.Name == name }); at >= 0 {
+			return p.Packed.Report.Sites[at].Unlabelled
+		}
+	}
+	return surveyed
 }

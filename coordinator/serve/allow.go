@@ -33,6 +33,9 @@ func (s *server) allowed(sub cluster.Submission) error {
 		places = append(places, []struct{ what, url string }{
 			{"pack.images", p.Images}, {"pack.unlabelled", p.Unlabelled}, {"pack.labels", p.LabelFile()}, {"pack.faces", p.Faces}, {"pack.listing", p.Listing},
 		}...)
+		for _, site := range p.SiteList() {
+			places = append(places, struct{ what, url string }{"pack.sites", site.URL})
+		}
 	}
 	for _, p := range places {
 		if p.url == "" || s.within(p.url) {

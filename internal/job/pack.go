@@ -2,6 +2,7 @@ package job
 
 import (
 	"slices"
+	"strings"
 
 	"pupil/internal/data/assume"
 	"pupil/internal/data/source"
@@ -13,6 +14,9 @@ type Pack struct {
 	Unlabelled string  `yaml:"unlabelled" json:"unlabelled,omitempty"`
 	Classes    string  `yaml:"classes" json:"classes,omitempty"` // with slashes between them
 	HoldOut    float64 `yaml:"hold_out" json:"hold_out,omitempty"`
+
+	Sites    string `yaml:"sites" json:"sites,omitempty"`       // see SiteList
+	Withheld string `yaml:"withheld" json:"withheld,omitempty"` // the sites whose unlabelled images are not trained on, with slashes between them
 
 	Task        string `yaml:"task" json:"task,omitempty"` // "": it is detected
 	Labels      string `yaml:"labels" json:"labels,omitempty"`
@@ -52,6 +56,24 @@ func (p *Pack) LabelFile() string {
 	return ""
 }
 
+// PackSite is where the images of a site are.
+type PackSite struct{ Name, URL string }
+
+// AddSite adds one to Sites.
+func (p *Pack) AddSite(s PackSite) {
+	p.Sites = strings.TrimPrefix(p.Sites+" "+s.Name+"="+strings.ReplaceAll(s.URL, " ", "%20"), " ")
+}
+
+// SiteList returns the Sites.
+func (p *Pack) SiteList() (sites []PackSite) {
+	for word := range strings.SplitSeq(p.Sites, " ") {
+		if name, url, _ := strings.Cut(word, "="); word != "" {
+			sites = append(sites, PackSite{name, url})
+		}
+	}
+	return sites
+}
+
 func packFields() []Field {
 	text := func(key, meaning string) Field {
 		return Field{Path: "pack." + key, Type: TypeText, Default: `""`, Meaning: meaning}
@@ -63,6 +85,8 @@ func packFields() []Field {
 		},
 		{Path: "pack.images", Type: TypeLocation, Required: true, Meaning: "Images in [any layout](datasets.md)."},
 		{Path: "pack.unlabelled", Type: TypeLocation, Default: `""`, Meaning: "More images, without labels."},
+		text("sites", "The images of [sites](sites.md), as NAME=URL with spaces between them. Some of each are held out."),
+		text("withheld", "The names of the sites whose unlabelled images are not trained on, separated by slashes."),
 		text("classes", "Class names, separated by slashes. Images in other folders are unlabelled."),
 		{
 			Path: "pack.hold_out", Type: TypeNumber, Default: "0", Bounds: closed(-1, 0.9),
@@ -106,6 +130,15 @@ func (d *decoder) checkPack(s *Spec) {
 	}
 	if p.Faces != "" && p.For != "" {
 		d.fault("pack.faces", "is set, but so is pack.for; pack the faces in a job of their own")
+	}
+	for _, s := range p.SiteList() {
+		if s.Name == "" || strings.Contains(s.Name, "/") || !isURL(s.URL) || hasCredentials(s.URL) {
+			d.fault("pack.sites", "must be words such as north=s3://photos/north, with URLs that have no keys")
+			break
+		}
+	}
+	if p.Sites != "" && (p.Faces != "" || p.For == PackForUpdate) {
+		d.fault("pack.sites", "is set, but faces and the images of an update have no sites; remove it")
 	}
 	if _, err := assume.Parse(p.Assume); err != nil {
 		d.fault("pack.assume", "is wrong: %v", err)

@@ -119,6 +119,9 @@ func read(ctx context.Context, root, name, url string, r *cluster.Run) (user, er
 func (u *user) add(s *job.Spec) {
 	if u.packs = s.Pack != nil && !s.Trains(); s.Pack != nil {
 		u.places = append(u.places, s.Pack.Images, s.Pack.Unlabelled, s.Pack.LabelFile(), s.Pack.Faces, s.Pack.Listing)
+		for _, site := range s.Pack.SiteList() {
+			u.places = append(u.places, site.URL)
+		}
 	}
 	u.datasets = append(u.datasets, s.Dataset.Train, s.Dataset.Validation, s.Dataset.Test)
 	u.places = append(u.places, s.Dataset.Train, s.Dataset.Validation, s.Dataset.Test, s.Student.Init)

@@ -52,8 +52,6 @@ const (
 	RefitLabels, RefitHeld = 30, 30 // See docs/defaults.md.
 	// The held-out images from which a run may end early.
 	TrendImages = 100
-	// The labelled images of a site that are held out, at most. At least half of them are learned.
-	SiteImages = 200
 	// The labelled images below which an update of old classes learns them all, and is measured on the old held-out ones.
 	UpdateImages = 50
 	// The epochs of an update that adds a site, at least, unless it is given its minutes.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	"pupil/coordinator/api"
@@ -27,7 +28,8 @@ func WorkersPack(c plan.Config) bool { return workersRead(c) && !c.Faces }
 func workersRead(c plan.Config) bool {
 	labels := c.Labels == "" || InBucket(c.Labels) || job.IsLabelKeyword(c.Labels)
 	teacher := !c.Detections && (!npy.Named(c.Teacher) || InBucket(c.Teacher))
-	return InBucket(c.Pictures) && (c.Unlabelled == "" || InBucket(c.Unlabelled)) && labels && teacher && len(c.Sites) == 0
+	sites := len(c.Sites) == 0 || !c.Faces && !slices.ContainsFunc(c.Sites, func(place string) bool { return !InBucket(place) })
+	return InBucket(c.Pictures) && (c.Unlabelled == "" || InBucket(c.Unlabelled)) && labels && teacher && sites
 }
 
 // packSection says how to read a job's images, for a purpose that is a value of job.Pack.For.
@@ -35,10 +37,14 @@ func packSection(c plan.Config, purpose string) *job.Pack {
 	if c.Groups == plan.None {
 		c.Groups = ""
 	}
-	return &job.Pack{
+	section := &job.Pack{
 		Images: c.Pictures, Unlabelled: c.Unlabelled, Classes: strings.Join(c.Classes, "/"), HoldOut: c.HoldOut, Task: c.Task, Labels: c.Labels,
 		ImageColumn: c.Columns.Image, LabelColumn: c.Columns.Label, Encoding: c.Columns.Encoding, Assume: c.Assume, Groups: c.Groups, For: purpose,
 	}
+	for i, name := range plan.SiteNames(c.Sites) {
+		section.AddSite(job.PackSite{Name: name, URL: c.Sites[i]})
+	}
+	return section
 }
 
 // groupedSection is packSection for workers that look for groups, if the user has not decided about them.

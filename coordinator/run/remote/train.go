@@ -188,8 +188,9 @@ func (t *Training) recordLeftOut(ctx context.Context, results storage.Bucket) er
 // check returns an error unless the flags and images are those that the folder's job was made from.
 func (t *Training) check(ctx context.Context) error {
 	c := t.options.Job
-	if spec, err := job.Load(t.project.JobFile(), nil); err == nil && spec.Pack != nil && (spec.Pack.Labels != c.Labels || spec.Pack.Unlabelled != c.Unlabelled) {
-		return fmt.Errorf("%s was started with other --labels or --unlabelled; repeat the first flags to continue, or choose another folder", location.Redact(c.Folder))
+	spec, err := job.Load(t.project.JobFile(), nil)
+	if err == nil && spec.Pack != nil && (spec.Pack.Labels != c.Labels || spec.Pack.Unlabelled != c.Unlabelled || spec.Pack.Sites != packSection(c, "").Sites) {
+		return fmt.Errorf("%s was started with other --labels, --unlabelled or --site; repeat the first flags to continue, or choose another folder", location.Redact(c.Folder))
 	}
 	return t.project.Check(ctx)
 }
@@ -218,7 +219,7 @@ func (t *Training) checkImages(spec *job.Spec) error {
 		return usage.Errorf("run %s already exists, with other images; choose another --run, or fetch it with coordinator download", t.name)
 	}
 	want := packSection(t.options.Job, job.PackForTrain)
-	want.Listing = spec.Pack.Listing
+	want.Listing, want.Withheld = spec.Pack.Listing, spec.Pack.Withheld
 	if want.Limit, want.FindGroups = spec.Pack.Limit, spec.Pack.FindGroups && t.options.Job.Groups == ""; *spec.Pack != *want {
 		return usage.Errorf("run %s has packed other images, or with other flags; choose another --run or folder", t.name)
 	}

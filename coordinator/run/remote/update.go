@@ -18,7 +18,7 @@ func (c Client) PrepareUpdate(ctx context.Context, images *plan.Config) (release
 		inputs, _ := location.Join(info.URL, wire.InputsFolder) // the coordinators have opened the URL
 		location.Mount(inputs, storage.Prefix(c.API.Files().Bucket(served.FilesPath), wire.InputsFolder))
 	}
-	if !WorkersPack(*images) {
+	if !WorkersPack(*images) || len(images.Sites) > 0 {
 		return func() {}
 	}
 	c = c.withLease()

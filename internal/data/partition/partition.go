@@ -254,3 +254,12 @@ func ByChecksum(images []dataset.Image, sums []string, groups [][]string, count 
 	}
 	return train, held
 }
+
+// LabelledAtSite is how many of a site's labelled images are held out: half of them, up to a limit.
+func LabelledAtSite(labelled int) int {
+	const most = 200
+	return min((labelled+1)/2, most)
+}
+
+// EnoughAtSite is how many held-out labels measure a student at a site. With fewer, some unlabelled images are held out too.
+const EnoughAtSite = 20

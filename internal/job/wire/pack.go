@@ -22,6 +22,16 @@ type Packed struct {
 	Validation int `json:"validation,omitempty"` // with pack.for: plan, the images of the user's val split, if there is a test split too
 
 	Census *Census `json:"census,omitempty"` // with pack.for: plan, of all the images that were listed
+
+	Sites []PackedSite `json:"sites,omitempty"` // of pack.sites
+}
+
+// PackedSite counts the images that were listed at a site.
+type PackedSite struct {
+	Name       string `json:"name"`
+	Train      int    `json:"train"`
+	Unlabelled int    `json:"unlabelled"` // of those to train on
+	HeldOut    int    `json:"held_out"`
 }
 
 // Census counts the images that a job is planned for.

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"pupil/coordinator/api"
+	"pupil/coordinator/plan"
 	"pupil/coordinator/run/chaos"
 	"pupil/internal/evaluate"
 	"pupil/internal/job/wire"
@@ -189,5 +190,40 @@ func TestChaosAroundTraining(t *testing.T) {
 			t.Errorf("%s\n%s", &said, out)
 		}
 		t.Log(&said)
+	}
+}
+
+// TestASiteInABucket: the workers read a site for a client that has no keys, and one of them lists each folder for both runs.
+func TestASiteInABucket(t *testing.T) {
+	t.Parallel()
+	store, images := teststore.MinIO(t), clothes(t, 10)
+	home, site := store.Upload(t, filepath.Join(images, "few/train"), "home"), store.Upload(t, filepath.Join(images, "few/test"), "shop")
+	b := withKeys(t)
+	c := testcluster.StartCoordinatorsOf(t, b, 1)
+	c.StartWorker("w0")
+	c.StartWorker("w1")
+	awaitWorkers(c, 2)
+	c.Use(b.With("PUPIL_S3_ACCESS_KEY=", "PUPIL_S3_SECRET_KEY="))
+	var s struct {
+		evaluate.Summary
+		Init *struct{ Sites []plan.Site }
+	}
+	c.JSON(&s, "train", home, filepath.Join(t.TempDir(), "out"), "--site", site, "--teacher", "none", "--start-from", "none", "--for-cluster", "--run", "shop",
+		"--minutes", "0.1", "--set", "steps=2", "--set", "student.width=0.25")
+	if at := s.Init.Sites; len(at) != 1 || at[0].Name != "shop" || at[0].Train == 0 || at[0].HeldOut == 0 || !strings.Contains(s.Sites.Text(), "shop") {
+		t.Errorf("the sites are %+v, and the summary says %q", at, s.Sites.Text())
+	}
+	listings := func() (found []string) {
+		for _, pattern := range []string{"runs/*/", "runs/@inputs/*/"} {
+			files, _ := filepath.Glob(filepath.Join(c.Folder, pattern, wire.ListingName))
+			found = append(found, files...)
+		}
+		return found
+	}
+	if found := listings(); len(found) != 1 || !strings.Contains(found[0], wire.InputsFolder) {
+		t.Errorf("the listings are %q; want only that of the plan", found)
+	}
+	if _, said, code := c.Do("delete", "shop"); code != 0 || len(listings()) > 0 {
+		t.Errorf("delete leaves %q: exit code %d: %s", listings(), code, said)
 	}
 }

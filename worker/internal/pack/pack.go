@@ -191,7 +191,7 @@ func (p *Packer) list(ctx context.Context, c *job.Pack) (train, test *dataset.So
 		return nil, nil, fmt.Errorf("pack.groups: %w", err)
 	}
 	train = parts[0]
-	unlabelled, err := p.separate(train, named, c.Unlabelled != "")
+	unlabelled, err := p.separate(train, named, c.Unlabelled != "" || c.Sites != "")
 	if err != nil {
 		return nil, nil, err
 	}
@@ -206,11 +206,20 @@ func (p *Packer) list(ctx context.Context, c *job.Pack) (train, test *dataset.So
 		partition.Added(more[0])
 		unlabelled = append(unlabelled, more[0].Images...)
 	}
-	test = p.holdOut(parts, c.HoldOut, unlabelled != nil)
-	train.Images = append(train.Images, p.keepApart(train, test, unlabelled)...)
-	if c.Limit > 0 {
-		train.Images = partition.Thin(train.Images, c.Limit, nil)
+	sites, err := p.listSites(ctx, c, train, o)
+	if err != nil {
+		return nil, nil, err
 	}
+	taught := unlabelled != nil
+	if c.Sites != "" { // which must not depend on c.Withheld
+		taught = len(unlabelled) > 0 || sites.anyUnlabelled
+	}
+	test = p.holdOut(parts, c.HoldOut, taught)
+	unlabelled = p.keepApart(train, test, sites.join(train, test, unlabelled))
+	if train.Images = append(train.Images, unlabelled...); c.Limit > 0 {
+		train.Images = partition.Thin(train.Images, c.Limit, func(image dataset.Image) bool { return c.Sites != "" && isFromSite(image) })
+	}
+	p.report.Sites = countSites(c, train, test)
 	return train, test, nil
 }
 
