@@ -57,6 +57,7 @@ type Config struct {
 	Deadline *deadline.Plan   // to keep by changing the length of the job in JobFile; nil: the job stays as it is
 	Planning *phases.Timeline // of the command that has just made the job; may be nil
 
+	OnlySteps     bool // the student is not evaluated, and its folder not completed
 	SharesProcess bool // other goroutines run networks meanwhile, so the kernels must stay as they are
 
 	Version string // of this build
@@ -140,6 +141,9 @@ func Run(ctx context.Context, c Config, stop <-chan struct{}) (*evaluate.Summary
 	c.Display.Close()
 	if err != nil || summary.Outcome != string(cluster.Finished) {
 		return summary, err
+	}
+	if c.OnlySteps {
+		return summary, nil
 	}
 	// The evaluation can be interrupted, and is then made by --resume.
 	if err := place.put(ctx, trainedName, summary); err != nil {

@@ -13,15 +13,12 @@ import (
 // ShortRuns returns the Train of a planner's config, which starts a local run for each.
 func ShortRuns(c plan.Config) func(context.Context, plan.ShortRun) error {
 	return func(ctx context.Context, t plan.ShortRun) error {
-		summary, err := local.Run(ctx, local.Config{
+		_, err := local.Run(ctx, local.Config{
 			Spec: t.Spec, Program: os.Args[0], LogLevel: "warn", Hint: "the same command", Storage: t.Folder, Workers: 1, MinWorkers: 1, Threads: t.Threads,
-			WorkerBinary: c.WorkerBinary, Version: c.Version, Display: steps(t.Step), Logger: c.Logger, SharesProcess: true,
+			WorkerBinary: c.WorkerBinary, Version: c.Version, Display: steps(t.Step), Logger: c.Logger, OnlySteps: true,
 		}, t.Stop)
 		if failure, ok := errors.AsType[*local.Failure](err); ok {
 			return errors.New(failure.Reason)
-		}
-		if summary != nil && ctx.Err() == nil { // Only its evaluation can have failed, which the planner does not need.
-			return nil
 		}
 		return err
 	}

@@ -45,7 +45,8 @@ func (x index) encode() ([]byte, error) { return json.Marshal(x) }
 
 // decodeIndex reads and checks the index of a shard. Every entry lies inside the shard, after the one before it.
 func decodeIndex(data []byte, shard ShardInfo, classes int) ([]entry, error) {
-	var x index
+	const shortest = 32                                                                 // bytes of an entry
+	x := index{Entries: make([]entry, 0, min(max(shard.Count, 0), len(data)/shortest))} // A list that has grown keeps spare memory.
 	if err := schema.Decode(data, indexVersion, &x); err != nil {
 		return nil, err
 	}
