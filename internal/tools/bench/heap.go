@@ -38,6 +38,7 @@ import (
 type heapBench struct {
 	epochs float64
 	work   string
+	local  []string // commands to measure in place of a cluster
 }
 
 // heapFeatures is the width of the teacher's file.
@@ -47,11 +48,17 @@ const heapHelp = `.
 
 The images are those of the example, each shifted and lit differently, as JPEG files in a versitygw on this machine. The teacher
 is a file in the same bucket, whose 768 features are an image's own pixels. Two workers with one thread each pack the images and
-train a small student. One is killed and started again during the packing, and again during the steps.`
+train a small student. One is killed and started again during the packing, and again during the steps.
+
+With --local, the images are in ten folders of classes instead, and only the memory of some commands on this machine is measured.`
 
 func heapCommand() *cobra.Command {
 	var b heapBench
 	title := sync.OnceFunc(func() {
+		if b.local != nil {
+			header("images", "command", "MB of its largest process")
+			return
+		}
 		header("images", "seconds to plan", "to pack", "to open the features", "to train", "to evaluate", "in all", "GB of the client", "of the coordinator", "of a worker")
 	})
 	cmd := forEach("heap IMAGES...", "Measure the time and memory of a cluster's job on so many small images", func(ctx context.Context, count string) error {
@@ -59,11 +66,14 @@ func heapCommand() *cobra.Command {
 		if err != nil || images < 1000 {
 			return config.Usagef("give a number of at least 1000 images")
 		}
-		title()
+		if title(); b.local != nil {
+			return b.measureLocal(ctx, images)
+		}
 		return b.measure(ctx, images)
 	})
 	cmd.Long = cmd.Short + heapHelp
 	cmd.Flags().Float64Var(&b.epochs, "epochs", 1, "passes over the images")
+	cmd.Flags().StringSliceVar(&b.local, "local", nil, "measure these commands instead of a cluster: predict, init or both")
 	cmd.Flags().StringVar(&b.work, "work", "runs/heap", "folder for the images, which are kept; a million take 7 GB, and their run 12 GB more")
 	return cmd
 }
@@ -113,7 +123,7 @@ func (b *heapBench) measure(ctx context.Context, images int) error {
 		fmt.Printf(" %.0f |", w.began[phase+1].Sub(w.began[phase]).Seconds())
 	}
 	fmt.Printf(" %.0f | %.2f | %.2f | %.2f |\n", w.began[finished].Sub(w.began[planning]).Seconds(),
-		float64(client.ProcessState.SysUsage().(*syscall.Rusage).Maxrss)*1024/1e9, peakGB(w.coordinator), max(w.peak, peakGB(w.workers[0]), peakGB(w.workers[1])))
+		peakBytes(client)/1e9, peakGB(w.coordinator), max(w.peak, peakGB(w.workers[0]), peakGB(w.workers[1])))
 	return nil
 }
 
@@ -201,6 +211,11 @@ func peakGB(p *os.Process) float64 {
 	var kilobytes float64
 	_, _ = fmt.Sscan(line, &kilobytes) // it may have exited
 	return kilobytes * 1024 / 1e9
+}
+
+// peakBytes is the most memory that a command which has ended, or any child of it, has had resident.
+func peakBytes(cmd *exec.Cmd) float64 {
+	return float64(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss) * 1024
 }
 
 // writeHeap fills a bucket's folder with so many images and their features, unless that is done.
