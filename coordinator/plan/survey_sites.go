@@ -77,6 +77,8 @@ func SiteNames(places []string) (names []string) {
 	for _, place := range places {
 		if place = location.Redact(place); !strings.Contains(place, "://") {
 			place, _ = filepath.Abs(place) // which fails only without a current folder
+		} else {
+			place, _, _ = strings.Cut(place, "?")
 		}
 		folder := path.Clean(filepath.ToSlash(place))
 		for (classname.Unlabelled(path.Base(folder)) || slices.Contains(vague, strings.ToLower(path.Base(folder)))) && path.Dir(folder) != "/" {

@@ -91,7 +91,7 @@ func TestASiteAmongTheUnlabelledImagesKeepsItsOwn(t *testing.T) {
 }
 
 func TestSiteNames(t *testing.T) {
-	got := SiteNames([]string{"/data/north gate/", "/data/clinic/unlabelled", "/old/clinic/Images", "s3://frames-2027/train", "/a/b=c"})
+	got := SiteNames([]string{"/data/north gate/", "/data/clinic/unlabelled", "/old/clinic/Images", "s3://frames-2027/train?endpoint=http://store:9000", "/a/b=c"})
 	if want := []string{"north-gate", "clinic", "clinic-2", "frames-2027", "b-c"}; !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}
