@@ -117,7 +117,7 @@ func (l *Saving) openFolder(ctx context.Context, c *model.Classifier, inputs []s
 	if f.imageFolder, err = openImageFolder(ctx, place, suffix); err != nil {
 		return nil, usage.Errorf("%s: %w", f.flag, err)
 	}
-	f.amongInputs, f.taken[ClassesFile] = within(place, inputs), 1
+	f.amongInputs, f.taken[keyOf(ClassesFile)] = within(place, inputs), 1
 	var names bytes.Buffer
 	for _, name := range c.Classes {
 		fmt.Fprintln(&names, plain.Line(name))
@@ -148,7 +148,7 @@ func (f *labelFolder) plan(ctx context.Context, set *images.Set) {
 	f.planned = map[string]string{}
 	for i, name := range pairing.Names(paths, func(name string) bool { return annotation.IsList(name + f.suffix) }) {
 		if name += f.suffix; len(path.Base(name)) <= longestName && storage.ValidateKey(name) == nil {
-			f.taken[strings.ToLower(name)] = 1
+			f.taken[keyOf(name)] = 1
 			for _, image := range byPath[paths[i]] {
 				f.planned[image] = name
 			}
@@ -169,12 +169,12 @@ func (f *labelFolder) pairedName(image string) string {
 	if stem == "" || stem == "-" || len(stem) > longestName || storage.ValidateKey(stem+f.suffix) != nil {
 		stem = safeStem(image)
 	}
-	name, key := stem+f.suffix, strings.ToLower(stem+f.suffix)
-	for f.taken[strings.ToLower(name)] > 0 {
+	name, key := stem+f.suffix, keyOf(stem+f.suffix)
+	for f.taken[keyOf(name)] > 0 {
 		f.taken[key]++
 		name = fmt.Sprintf("%s.%d%s", stem, f.taken[key], f.suffix)
 	}
-	f.taken[strings.ToLower(name)] = 1
+	f.taken[keyOf(name)] = 1
 	return name
 }
 

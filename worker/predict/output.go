@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"encoding/csv"
 	"encoding/json"
 	"fmt"
@@ -240,12 +241,20 @@ type imageFolder struct {
 	place  string // as the user named it
 	suffix string
 	bucket storage.Bucket
-	taken  map[string]int // uses of each name, in lower case, since some file systems ignore case
+	taken  map[nameKey]int32 // uses of each name
+}
+
+// nameKey stands for a name in a third of its memory. It ignores case, as some file systems do.
+type nameKey [12]byte
+
+func keyOf(name string) nameKey {
+	sum := sha256.Sum256([]byte(strings.ToLower(name)))
+	return nameKey(sum[:])
 }
 
 func openImageFolder(ctx context.Context, place, suffix string) (*imageFolder, error) {
 	bucket, err := inference.OpenBucket(ctx, place)
-	return &imageFolder{place, suffix, bucket, map[string]int{}}, err
+	return &imageFolder{place, suffix, bucket, map[nameKey]int32{}}, err
 }
 
 // write stores the file for an image, and returns its path or URL.
@@ -273,7 +282,7 @@ func (f *imageFolder) file(name string) (string, error) {
 // numbered name or leave the folder.
 func (f *imageFolder) name(image string) string {
 	stem := safeStem(image)
-	key := strings.ToLower(stem)
+	key := keyOf(stem)
 	f.taken[key]++
 	if f.taken[key] > 1 {
 		return fmt.Sprintf("%s.%d%s", stem, f.taken[key], f.suffix)

@@ -9,7 +9,7 @@ import (
 )
 
 func TestDrawingNames(t *testing.T) {
-	f := imageFolder{suffix: ".jpg", taken: map[string]int{}}
+	f := imageFolder{suffix: ".jpg", taken: map[nameKey]int32{}}
 	for _, c := range [][2]string{{"x/a.png", "a.jpg"}, {"../../A.gif", "A.2.jpg"}, {"a.2.png", "a_2.jpg"}, {"..", "_.jpg"}, {"-", "image.jpg"}} {
 		if got := f.name(c[0]); got != c[1] {
 			t.Errorf("%s becomes %s, want %s", c[0], got, c[1])

@@ -290,12 +290,15 @@ func (c *contents) readAnnotations(ctx context.Context, masks []annotation.File,
 	return nil
 }
 
-// annotations returns no labels if none are wanted.
+// annotations returns no labels if none are wanted, or there can be none.
 func (c *contents) annotations(ctx context.Context, masks []annotation.File, o Options) (*annotation.Labels, []annotation.File, error) {
 	if o.from == None {
 		return nil, nil, nil
 	} else if o.from != "" {
 		return nil, nil, fmt.Errorf("%s cannot come from --labels %s; leave it out, or give their file or folder", o.Task, o.from)
+	}
+	if c.brief && o.Labels == "" && len(c.raw) == len(c.leaves) && listsAbove(ctx, c.place) == nil { // All files are images, so no index of them is needed.
+		return nil, nil, nil
 	}
 	set, files, err := c.findAnnotations(ctx, masks, o)
 	if err != nil {
