@@ -205,7 +205,11 @@ func (p *splitter) add(ctx context.Context, s *split, from *dataset.Source, fold
 	if err != nil {
 		return part{}, err
 	}
-	data, err := dataset.Open(ctx, to)
+	var options []dataset.Option
+	if partition.Targets(from) == 0 { // Without targets an index is quickly read again.
+		options = append(options, dataset.IndexBytes(8<<20)) // about 80,000 images
+	}
+	data, err := dataset.Open(ctx, to, options...)
 	return part{folder, manifest.Count, data}, err
 }
 

@@ -244,7 +244,7 @@ type imageFolder struct {
 	taken  map[nameKey]int32 // uses of each name
 }
 
-// nameKey stands for a name in a third of its memory. It ignores case, as some file systems do.
+// nameKey stands for a name in less memory. It ignores case, as some file systems do.
 type nameKey [12]byte
 
 func keyOf(name string) nameKey {

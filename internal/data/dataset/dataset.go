@@ -68,6 +68,9 @@ type Dataset struct {
 // Option changes how a dataset is read.
 type Option func(*Dataset)
 
+// IndexBytes sets how many bytes of the shards' indexes stay in memory. A caller that only goes through them in order loses little with few.
+func IndexBytes(n int64) Option { return func(d *Dataset) { d.indexes.limit = n } }
+
 // CacheBytes sets how many bytes of images stay in memory.
 func CacheBytes(n int64) Option { return func(d *Dataset) { d.blocks.limit = n } }
 

@@ -40,7 +40,7 @@ func (w *Writer) reuse(ctx context.Context, base *Dataset, images []Image) ([]Im
 			return nil, fmt.Errorf("reuse %s of %s: %w", info.Name, base.bucket.URL(), err)
 		}
 		for _, e := range l.entries {
-			w.names[e.Name], reused[numbers[keyOf(e)]] = true, true
+			w.names[keyOfName(e.Name)], reused[numbers[keyOf(e)]] = true, true
 		}
 	}
 	var rest []Image

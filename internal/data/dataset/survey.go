@@ -75,7 +75,7 @@ func (v *Survey) decode(i int, m *Image, data []byte, side int) (*augment.Image,
 		return nil, err // what cannot be decoded is like no other
 	}
 	v.signatures[i], v.brightness[i] = duplicate.Sign(grey[0])
-	v.surveyed.set(i, &record{v.signatures[i], crc32.ChecksumIEEE(data), stats})
+	v.surveyed.set(int32(i), &record{v.signatures[i], crc32.ChecksumIEEE(data), stats})
 	m.surveyed, m.record, m.counted = v.surveyed, int32(i), counted
 	return grey[1], nil
 }
@@ -134,7 +134,6 @@ func (s *Source) survey(ctx context.Context, progress func(done, total int), sid
 	slices.Sort(sides)
 	v.Side = sides[len(sides)/2]
 	v.stratified = !target.KindOf(s.Task).ByClass
-	v.surveyed.spill()
 	v.findTwins(s.Images)
 	v.findCopies(s)
 	v.signatures = nil

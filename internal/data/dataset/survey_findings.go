@@ -1,21 +1,21 @@
 package dataset
 
 import (
-	"bytes"
 	"encoding/binary"
 	"fmt"
 	"io"
 	"runtime"
+	"sync"
 
 	"pupil/internal/base/system"
 	"pupil/internal/data/duplicate"
 )
 
-// findings holds what a survey has found and only the packing needs: a record for each image. Those of a large source lie in a temporary file, which goes when
-// it is collected.
+// findings holds what a survey has found and only the packing needs: a record for each image. Those of a large source are in a temporary file, which goes when
+// it is collected. Several goroutines may use it.
 type findings struct {
-	records []byte
-	from    io.ReaderAt
+	file   *system.Scratch // nil: the images are few, or there is no room
+	others sync.Map        // the records that are not in the file, by image
 }
 
 // record is what is known of an image that has been decoded.
@@ -25,38 +25,33 @@ type record struct {
 	Statistics statistics
 }
 
-var recordSize = binary.Size(record{})
+var recordSize = int64(binary.Size(record{}))
 
 func newFindings(images int) *findings {
-	s := &findings{records: make([]byte, images*recordSize)}
-	s.from = bytes.NewReader(s.records)
-	return s
+	const many = 500
+	f := new(findings)
+	if images < many {
+		return f
+	}
+	if file, err := system.NewScratch("pupil-surveyed-*"); err == nil {
+		f.file = file
+		runtime.AddCleanup(f, func(file *system.Scratch) { _ = file.Close() }, file)
+	}
+	return f
 }
 
-// set stores the record of an image. Several goroutines may call it, until spill.
-func (s *findings) set(image int, r *record) {
-	_, _ = binary.Encode(s.records[image*recordSize:], binary.LittleEndian, r) // it fits
-}
-
-// spill moves the records into a file, if they are many and there is room.
-func (s *findings) spill() {
-	const many = 1 << 16 // bytes
-	if len(s.records) < many {
-		return
-	}
-	file, err := system.NewScratch("pupil-surveyed-*")
-	if err != nil {
-		return
-	}
-	runtime.AddCleanup(s, func(file *system.Scratch) { _ = file.Close() }, file)
-	if _, err := file.Write(s.records); err == nil {
-		s.records, s.from = nil, file
+func (f *findings) set(image int32, r *record) {
+	if f.file == nil || binary.Write(io.NewOffsetWriter(f.file, int64(image)*recordSize), binary.LittleEndian, r) != nil {
+		f.others.Store(image, r)
 	}
 }
 
-func (s *findings) get(image int32) (r record, err error) {
-	defer runtime.KeepAlive(s)
-	if err := binary.Read(io.NewSectionReader(s.from, int64(image)*int64(recordSize), int64(recordSize)), binary.LittleEndian, &r); err != nil {
+func (f *findings) get(image int32) (r record, err error) {
+	if kept, ok := f.others.Load(image); ok {
+		return *kept.(*record), nil
+	}
+	defer runtime.KeepAlive(f)
+	if err := binary.Read(io.NewSectionReader(f.file, int64(image)*recordSize, recordSize), binary.LittleEndian, &r); err != nil {
 		return r, fmt.Errorf("read a temporary file: %w", err)
 	}
 	return r, nil

@@ -35,7 +35,7 @@ type Writer struct {
 	first    int // number of the first shard
 	manifest Manifest
 	stats    statistics
-	names    map[string]bool // of all entries: a dataset can be extracted into one folder
+	names    map[nameKey]bool // of all entries: a dataset can be extracted into one folder
 
 	base   *Manifest // of the dataset whose shards come first; nil: none
 	reused int       // images in those
@@ -46,6 +46,14 @@ type Writer struct {
 
 	begun bool  // the bucket was found to hold no dataset
 	err   error // of the first Put or Close that failed; the Writer is then of no use
+}
+
+// nameKey stands for an entry's name in less memory.
+type nameKey [12]byte
+
+func keyOfName(name string) nameKey {
+	sum := sha256.Sum256([]byte(name))
+	return nameKey(sum[:])
 }
 
 var errClosed = errors.New("pack dataset: the writer is closed")
@@ -60,7 +68,7 @@ func NewWriter(b storage.Bucket, o WriterOptions) (*Writer, error) {
 	if err := checkClasses(o.Classes); err != nil {
 		return nil, fmt.Errorf("pack dataset: %w", err)
 	}
-	w := &Writer{bucket: b, size: o.ShardSize, names: map[string]bool{}}
+	w := &Writer{bucket: b, size: o.ShardSize, names: map[nameKey]bool{}}
 	w.manifest = Manifest{Version: schema.ForTask(version, o.Task), Task: o.Task, Classes: append([]string{}, o.Classes...), Shards: []ShardInfo{}}
 	w.begin()
 	return w, nil
@@ -130,7 +138,7 @@ func (w *Writer) restore(p page, images []Image) {
 	}
 	for _, m := range images {
 		if entry, err := w.entryName(m.Name, m.Label); err == nil && !refused[m.Origin] {
-			w.names[entry] = true
+			w.names[keyOfName(entry)] = true
 		}
 	}
 	w.manifest.Shards = append(w.manifest.Shards, p.Shard)
@@ -168,7 +176,7 @@ func (w *Writer) entryName(name string, label int) (string, error) {
 	if err := storage.ValidateKey(name); err != nil {
 		return "", err
 	}
-	if w.names[name] {
+	if w.names[keyOfName(name)] {
 		return "", fmt.Errorf("%q is already in the dataset", name)
 	}
 	return name, nil
@@ -194,7 +202,7 @@ func (w *Writer) append(name string, m Image, encoded []byte) error {
 	w.index.Entries = append(w.index.Entries, entry{
 		Name: name, Offset: int64(w.tar.Len()), Size: size, Label: m.Label, Sum: Sum(encoded), Target: json.RawMessage(m.Target), Group: m.Group,
 	})
-	w.names[name] = true
+	w.names[keyOfName(name)] = true
 	if _, err := w.writer.Write(encoded); err != nil {
 		return fmt.Errorf("pack dataset: %s: %w", name, err)
 	}
