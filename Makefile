@@ -347,7 +347,7 @@ bench-whole-job: build ## time coordinator train on one machine and on emulated 
 
 .PHONY: bench-heap
 bench-heap: build ## take 100,000 and a million images from a bucket to a student (needs 20 GB of disk; installs versitygw)
-	$(MEASURE) heap 100000 1000000 $(ARGS)
+	$(MEASURE) heap $(or $(IMAGES),100000 1000000) $(ARGS)
 
 .PHONY: data
 data: build ## repack the example's subset of Fashion-MNIST
