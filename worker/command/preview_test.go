@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/base/system"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/intake"
 	"pupil/internal/data/source"
@@ -65,6 +66,9 @@ steps: 2
 	return filepath.Join(folder, "job.yaml")
 }
 
+// paced is how many of 16 images a teacher without time sees all the same, to show its pace: a batch on each thread, and one more.
+func paced() int { return min(4*system.Threads()+1, 16) }
+
 func TestPreview(t *testing.T) {
 	sheet, words := filepath.Join(t.TempDir(), "caught.png"), headJob(t, reader(t, "siglip"), 0)
 	text, progress, err := perform(previewCommand(), nil, words, "--set", `teacher.head.prompt="a {}"`, "--sheet", sheet, "--json", "--progress")
@@ -83,7 +87,7 @@ func TestPreview(t *testing.T) {
 	if _, err := png.Decode(f); err != nil {
 		t.Error(err)
 	}
-	if text, _, err := perform(previewCommand(), nil, headJob(t, copied(t), 3), "--minutes", "1e-9"); err != nil || !strings.Contains(text, "processed 1 of 16 images") {
+	if text, _, err := perform(previewCommand(), nil, headJob(t, copied(t), 3), "--minutes", "1e-9"); err != nil || !strings.Contains(text, fmt.Sprintf("processed %d of 16 images", paced())) {
 		t.Errorf("without time: %s, %v", text, err)
 	}
 	trial, _, err := perform(previewCommand(), nil, headJob(t, copied(t), 8), "--trial", "--set", "teacher.head.labelled=10")
@@ -123,7 +127,7 @@ func TestPreviewRefusesUnknownClasses(t *testing.T) {
 // TestPreviewFeatures: the file has the training images and, if there is time, the held-out ones.
 func TestPreviewFeatures(t *testing.T) {
 	job, file := headJob(t, copied(t), 3), filepath.Join(t.TempDir(), "features.jsonl")
-	for minutes, want := range map[string]int{"0": 32, "1e-9": 1} {
+	for minutes, want := range map[string]int{"0": 32, "1e-9": paced()} {
 		if _, _, err := perform(previewCommand(), nil, job, "--features", file, "--set", "dataset.test="+filepath.Join(filepath.Dir(job), "train"), "--minutes", minutes); err != nil {
 			t.Fatal(err)
 		}
