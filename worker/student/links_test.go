@@ -25,7 +25,7 @@ func run(t *testing.T, folder string, environment []string, program string, args
 // TestLinksNoClusterAndNoReaderOfTables keeps a program that predicts small. If it fails, move the idea that needs the library to a package above model.
 func TestLinksNoClusterAndNoReaderOfTables(t *testing.T) {
 	forbidden := strings.Fields(`github.com/nats-io/ github.com/hashicorp/ github.com/minio/ github.com/xuri/ github.com/parquet-go/ gorgonia.org/
-		github.com/prometheus/ github.com/spf13/ github.com/vbauerster/ go.yaml.in/ net/http`)
+		github.com/prometheus/ github.com/spf13/ github.com/vbauerster/ go.yaml.in/ github.com/ulikunitz/ net/http`)
 	for _, platform := range platforms {
 		for line := range strings.Lines(run(t, ".", platform, "go", "list", "-deps", "-f", `{{.ImportPath}} {{join .Imports " "}}`)) {
 			importer, imports, _ := strings.Cut(line, " ")

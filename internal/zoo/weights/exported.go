@@ -1,6 +1,7 @@
 package weights
 
 import (
+	"archive/zip"
 	"bytes"
 	"context"
 	"crypto/sha256"
@@ -9,11 +10,11 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"strings"
 
 	"pupil/internal/base/plural"
 	"pupil/internal/zoo/tfjs"
 	"pupil/storage"
-	"pupil/storage/archive"
 )
 
 // Files of an export for TensorFlow.js. Teachable Machine writes the second next to the first.
@@ -42,16 +43,14 @@ func (m *Model) exported(ctx context.Context, data []byte) *export {
 		e.add(m.File, data)
 		return e
 	}
-	if !archive.IsZip(data) {
-		return nil
-	}
-	files, err := archive.Zip(bytes.NewReader(data), int64(len(data)))
-	if err != nil {
+	archive, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
+	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
 		return nil // Decode says what is wrong with it
 	}
-	members := map[string]archive.File{}
+	members := map[string]*zip.File{}
 	root, found := "", false
-	for _, f := range files {
+	for _, f := range archive.File {
+		f.Name = path.Clean("/" + strings.ReplaceAll(f.Name, `\`, "/"))[1:]
 		members[f.Name] = f
 		if folder, name := path.Split(f.Name); name == exportFile && (!found || len(folder) < len(root)) {
 			root, found = folder, true
@@ -65,7 +64,7 @@ func (m *Model) exported(ctx context.Context, data []byte) *export {
 		if !ok {
 			return nil, fmt.Errorf("%s: %w", root+name, storage.ErrNotFound)
 		}
-		return unpack(f, data, limit)
+		return unpack(f, limit)
 	}}
 	if e.model, err = e.read(exportFile); err != nil || !tfjs.Is(unmarked(e.model)) {
 		return nil
@@ -74,10 +73,8 @@ func (m *Model) exported(ctx context.Context, data []byte) *export {
 }
 
 // unpack reads a file of an archive.
-func unpack(f archive.File, data []byte, limit int64) ([]byte, error) {
-	r, err := f.Open(func(offset, length int64) (io.ReadCloser, error) {
-		return io.NopCloser(io.NewSectionReader(bytes.NewReader(data), offset, length)), nil
-	})
+func unpack(f *zip.File, limit int64) ([]byte, error) {
+	r, err := f.Open()
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", f.Name, err)
 	}
