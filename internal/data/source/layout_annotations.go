@@ -271,7 +271,7 @@ func (c *contents) readAnnotations(ctx context.Context, masks []annotation.File,
 	for i, more := range c.runs(func(a, b int) bool { return bare(a) && bare(b) }) {
 		l := labels.Images[i]
 		if l.Fault != nil {
-			s.Refused = append(s.Refused, imagefile.Refusal{c.origin(i), l.Fault.Error()})
+			s.Refused = append(s.Refused, imagefile.Refusal{Origin: c.origin(i), Reason: l.Fault.Error()})
 			continue
 		}
 		c.addRun(i, more, free.take(-1, path.Clean(c.paths[i]), c.raw[i]), -1)

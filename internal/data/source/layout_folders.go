@@ -44,7 +44,7 @@ func fromClassFolders(_ context.Context, c *contents, o Options) (*Source, error
 		case o.from == None || o.Loose && outside:
 			c.addRun(i, more, charset.Escape(p), -1)
 		case strays && outside:
-			c.source.Refused = append(c.source.Refused, imagefile.Refusal{c.origin(i), strayImage})
+			c.source.Refused = append(c.source.Refused, imagefile.Refusal{Origin: c.origin(i), Reason: strayImage})
 		default:
 			sorted, runs, paths, raw = append(sorted, i), append(runs, more), append(paths, p), append(raw, c.raw[c.at[i]])
 		}

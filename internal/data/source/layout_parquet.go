@@ -118,7 +118,7 @@ func (x *extraction) read(ctx context.Context, u *unpacked, name, split, column 
 		image := fmt.Sprintf("%s/%06d%s", name, n, imageSuffix(row))
 		n++
 		if len(row.Image) == 0 {
-			x.whole.Refused = append(x.whole.Refused, imagefile.Refusal{u.origin(image), "its row has no image"})
+			x.whole.Refused = append(x.whole.Refused, imagefile.Refusal{Origin: u.origin(image), Reason: "its row has no image"})
 			return ctx.Err()
 		}
 		offset, length := x.size, int64(len(row.Image))

@@ -115,7 +115,7 @@ func (c *contents) classify(o Options, of func(i int) (class, without string)) e
 		switch {
 		case class == "" && labelled[c.splitOf(i)] && !c.setAside(i) && o.kind().ByClass && (!o.Loose || c.tabled && c.table.Tags[c.at[i]] != nil):
 			_, without := of(i)
-			s.Refused = append(s.Refused, imagefile.Refusal{c.origin(i), without})
+			s.Refused = append(s.Refused, imagefile.Refusal{Origin: c.origin(i), Reason: without})
 			continue
 		case class == "":
 			label = -1

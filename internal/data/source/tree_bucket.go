@@ -121,7 +121,7 @@ func (o *objects) listAll(ctx context.Context, prefix string) ([]storage.Object,
 	var refused []imagefile.Refusal
 	for _, key := range odd {
 		if isImage(key) {
-			refused = append(refused, imagefile.Refusal{o.bucket.URL() + "/" + key, storage.ValidateKey(key).Error() + "; copy it to another key"})
+			refused = append(refused, imagefile.Refusal{Origin: o.bucket.URL() + "/" + key, Reason: storage.ValidateKey(key).Error() + "; copy it to another key"})
 		}
 	}
 	return found, refused, err

@@ -153,5 +153,5 @@ func isLink(name string) bool {
 }
 
 func (w *walk) refuse(name, reason string) {
-	w.refused = append(w.refused, imagefile.Refusal{w.folder.origin(name), reason})
+	w.refused = append(w.refused, imagefile.Refusal{Origin: w.folder.origin(name), Reason: reason})
 }

@@ -47,7 +47,7 @@ func TestSites(t *testing.T) {
 		return p
 	}
 	plan, whole, partly := pack(job.PackForPlan, ""), pack(job.PackForTrain, ""), pack(job.PackForTrain, "north")
-	if got, want := plan.report(t).Sites, []wire.PackedSite{{"north", 350, 350, 50}, {"south", 125, 100, 25}}; !slices.Equal(got, want) {
+	if got, want := plan.report(t).Sites, []wire.PackedSite{{Name: "north", Train: 350, Unlabelled: 350, HeldOut: 50}, {Name: "south", Train: 125, Unlabelled: 100, HeldOut: 25}}; !slices.Equal(got, want) {
 		t.Errorf("the plan counts %v, want %v", got, want)
 	}
 	sample, err := dataset.Open(t.Context(), storage.Prefix(plan.run, wire.SampleFolder))
