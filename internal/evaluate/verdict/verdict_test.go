@@ -12,9 +12,6 @@ import (
 	"pupil/internal/learn/confidence"
 )
 
-//go:fix inline
-func share(v float64) *float64 { return new(v) }
-
 // spec is a job with defaults.
 func spec(t testing.TB, overrides ...string) *job.Spec {
 	t.Helper()
