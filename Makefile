@@ -47,17 +47,29 @@ TEST  := '$(CURDIR)/.ci/test'
 SUITE := '$(CURDIR)/.ci/suite'
 
 # The tiers: make test, the checks of .ci/run, and the further suites of make test-all. The last ones need hours or large installations.
-CHECKS     := test lint race test-slow test-integration test-python
+CHECKS     := test lint race test-slow test-integration test-python test-journeys
 SUITES     := test-sweeps test-layouts test-media test-cluster test-training test-guides test-browser test-exports test-hub test-metrics test-packaging \
 	test-callers test-noasm test-neon test-races chart upgrades partitions
 ON_REQUEST := test-arm64 test-torch test-runtimes e2e-k8s e2e-slurm
-.PHONY: $(CHECKS) $(SUITES) $(ON_REQUEST) check test-all
+.PHONY: $(CHECKS) $(SUITES) $(ON_REQUEST) check test-changed test-all reached suites
 
 test: ## run every package's quick tests, and a job on two workers that survives a kill
 	@$(TEST) ./...
 
 check: ## run what must pass before a change lands, as .ci/run does
 	@.ci/steps $(CHECKS)
+
+# The commit that a change starts from.
+BASE ?= origin/main
+
+test-changed: ## run the further suites that your change reaches; after a stop or a failure, it continues (BASE=COMMIT, if not origin/main)
+	@suites=$$(.ci/reached '$(BASE)' $(SUITES)) && echo "Suites still to run:" $${suites:-none} && { test -z "$$suites" || .ci/steps $$suites; }
+
+reached: ## list those suites
+	@.ci/reached '$(BASE)' $(SUITES)
+
+suites: ## list all further suites
+	@printf '%s\n' $(SUITES)
 
 test-all: ## run those checks and all the suites from here to partitions
 	@.ci/steps $(CHECKS) $(SUITES)
@@ -70,6 +82,9 @@ test-integration: ## test the releases' files, kills and resumes, a leader's dea
 
 test-python: ## lint the Python package, and test its installed wheel and DeepStack's client (installs Python, pytest, mypy and ruff)
 	@$(SUITE) python
+
+test-journeys: ## do what users do, with the default networks, and check the scores (installs Chromium and ONNX Runtime; downloads 1 GB of models)
+	@$(SUITE) journeys
 
 test-sweeps: ## try all the shapes, networks and seeds of which make test takes a sample
 	@$(TEST) -tags sweeps,slow $$(git grep -l '"pupil/internal/tools/testsweep"' -- '*_test.go' | sed 's|\(.*\)/.*|./\1|' | sort -u)
@@ -136,13 +151,12 @@ chart: ## test the Helm chart, container images, compose file and systemd units
 	cd deploy/images && $(GO) mod tidy -diff && $(ROOMY) $(GO) vet ./... && $(TEST) -count=1 ./...
 
 upgrades: ## test the upgrade of a cluster from the last release to this tree (needs a full clone)
-	@if git cat-file -e "$$(grep -o '[0-9a-f]\{40\}' internal/tools/testcluster/previous.go | tail -1)^{commit}"; then $(SUITE) upgrades; \
-		else echo "this clone lacks the last release's commit (git fetch --unshallow): upgrades are left out"; fi
+	@$(SUITE) upgrades
 
 partitions: ## test network partitions, and the cluster guide on separate hosts (needs root; installs iproute2 and nftables)
 	@test "$$(id -u)" != 0 || .ci/apt iproute2 nftables
-	@if ip netns add pupil-probe; then ip netns del pupil-probe; $(SUITE) partitions; \
-		else echo "no network namespaces can be made here (not root, or in a container): partitions are left out"; fi
+	@unshare --net true || { echo "make partitions needs network namespaces: run it as root, and in a container with --privileged"; exit 1; }
+	@$(SUITE) partitions
 
 # How long each fuzzer runs.
 FUZZTIME ?= 30s

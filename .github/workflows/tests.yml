@@ -1,4 +1,4 @@
-# .ci/run for each change, and every suite each night. The tests install their own tools, so they run as root on Debian.
+# Each change gets the checks of .ci/run and the suites that it reaches, and each night gets every suite. All run side by side.
 name: tests
 
 on:
@@ -15,10 +15,30 @@ env:
   PUPIL_S3_CREDENTIALS: env
 
 jobs:
-  test:
+  choose:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
-    container:
+    outputs:
+      targets: ${{ steps.list.outputs.targets }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+      - id: list
+        shell: bash
+        env:
+          LIST: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 'reached' || 'suites' }}
+          BASE: ${{ github.ref == 'refs/heads/main' && github.event.before || 'origin/main' }}
+        run: make "$LIST" | jq -Rnr '"targets=\(["check", inputs])"' >>"$GITHUB_OUTPUT"
+
+  test:
+    needs: choose
+    strategy:
+      fail-fast: false
+      matrix:
+        target: ${{ fromJSON(needs.choose.outputs.targets) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    container: # The tests install their own tools, so they run as root on Debian.
       image: python:3.14-bookworm
       options: --init --privileged # to reap orphaned processes, and to make network namespaces
     steps:
@@ -33,6 +53,8 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version: 26
+      - name: Install the latest Python beside the image's
+        run: pip install uv && UV_PYTHON_BIN_DIR=/usr/local/bin uv python install 3.15
       - uses: actions/cache@v4
         with:
           path: |
@@ -41,7 +63,6 @@ jobs:
             ~/.cache/pupil/tools
           key: go-${{ hashFiles('go.sum', 'Makefile') }}
           restore-keys: go-
-      - if: github.event_name == 'push' || github.event_name == 'pull_request'
-        run: .ci/run
-      - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-        run: make test-all
+      - run: make "$TARGET"
+        env:
+          TARGET: ${{ matrix.target }}
