@@ -108,8 +108,10 @@ func (l *extractRequest) run(cmd *cobra.Command, images string) error {
 		if !l.check {
 			return l.results(images)
 		}
-		checked := checking{page: l.page, asJSON: l.json}
-		checked.Config = check.Config{Pictures: images, Model: cmp.Or(l.Network.Address, check.DefaultModel), Size: l.Network.Size, Remote: l.Features}
+		checked := checking{
+			page: l.page, asJSON: l.json,
+			Config: check.Config{Pictures: images, Model: cmp.Or(l.Network.Address, check.DefaultModel), Size: l.Network.Size, Remote: l.Features},
+		}
 		return checked.run(cmd)
 	})
 }

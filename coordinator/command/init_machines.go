@@ -129,11 +129,12 @@ func forecasts(all []recipe.Forecast) string {
 	if len(all) == 0 || all[0].Minutes < short {
 		return ""
 	}
-	text := fmt.Sprintf("with its planning, this job takes about %.0f minutes on one machine", all[0].Minutes)
+	var text strings.Builder
+	fmt.Fprintf(&text, "with its planning, this job takes about %.0f minutes on one machine", all[0].Minutes)
 	for _, f := range all[1:] {
-		text += fmt.Sprintf(", %.0f on %d", max(1, f.Minutes), f.Machines)
+		fmt.Fprintf(&text, ", %.0f on %d", max(1, f.Minutes), f.Machines)
 	}
-	return fmt.Sprintf("%s; more than %d gain little\n", text, recipe.Pays(all))
+	return fmt.Sprintf("%s; more than %d gain little\n", text.String(), recipe.Pays(all))
 }
 
 // advice says which machines the estimate of a job is for, and the command that runs it there.

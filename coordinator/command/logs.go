@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -51,11 +52,12 @@ func logsCommand() *cobra.Command {
 }
 
 func logLine(r *api.LogRecord) string {
-	line := fmt.Sprintf("%s  %s  %-5s %s", r.Time.Local().Format("2006-01-02 15:04:05.000"), r.Worker, r.Level, r.Message)
+	var line strings.Builder
+	fmt.Fprintf(&line, "%s  %s  %-5s %s", r.Time.Local().Format("2006-01-02 15:04:05.000"), r.Worker, r.Level, r.Message)
 	for _, key := range slices.Sorted(maps.Keys(r.Attributes)) {
 		if value := string(r.Attributes[key]); value != `""` {
-			line += " " + key + "=" + value
+			line.WriteString(" " + key + "=" + value)
 		}
 	}
-	return plain.Line(line)
+	return plain.Line(line.String())
 }

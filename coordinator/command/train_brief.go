@@ -92,11 +92,12 @@ func operatingPoints(s *evaluate.Summary) string {
 	if s.Points == nil {
 		return ""
 	}
-	text := "\nThose figures are without --min-recall. The model answers with it:\n"
+	var text strings.Builder
+	text.WriteString("\nThose figures are without --min-recall. The model answers with it:\n")
 	for _, p := range s.Points {
-		text += "  " + p.Text() + "\n"
+		text.WriteString("  " + p.Text() + "\n")
 	}
-	return text
+	return text.String()
 }
 
 // choiceText is the paragraph about the models to choose from, if the run has one.

@@ -39,7 +39,7 @@ func (s *selector) examine(ctx context.Context, d draft) (teaching, error) {
 	baseline, of := 1/float64(len(d.split.classes)), "guessing"
 	if start := d.student.start; start != nil && teacher.Held && !d.survey.knowsClasses(start, d.split.classes) {
 		e.Fitted *= 5 // the student will learn all labels, and is quick
-		untrained, err := s.grade(ctx, d.with(teaching{network: network{model: start}, head: true}), e)
+		untrained, err := s.grade(ctx, d.with(teaching{model: start, head: true}), e)
 		if err != nil {
 			return t, err
 		}
@@ -102,7 +102,7 @@ func (r *race) takeExam() bool {
 		return false
 	}
 	first.trial.Accuracy, first.trial.Tried = first.exam.teacher.Accuracy, first.exam.teacher.Tried
-	r.untrained = &contender{teaching: teaching{network: network{model: r.draft.student.start}, head: true}, trial: first.exam.untrained}
+	r.untrained = &contender{model: r.draft.student.start, head: true, trial: first.exam.untrained}
 	return true
 }
 

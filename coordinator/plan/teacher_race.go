@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"pupil/coordinator/plan/threshold"
 	"pupil/internal/base/plural"
@@ -296,7 +297,7 @@ func (r *race) enterUntrained(ctx context.Context) (err error) {
 	if start == nil || !d.requirements().Stored() || d.survey.knowsClasses(start, d.split.classes) || r.takeExam() {
 		return nil
 	}
-	r.untrained = &contender{teaching: teaching{network: network{model: start}, head: true}}
+	r.untrained = &contender{model: start, head: true}
 	r.untrained.trial, err = r.try(ctx, d.with(r.untrained.teaching), labelledIn(r.field[0].trial), 0)
 	return err
 }
@@ -347,18 +348,19 @@ func (r *race) round(ctx context.Context, images int) error {
 func (r *race) report(winner *contender) {
 	for _, c := range r.field {
 		winner.trials = append(winner.trials, Trial{c.name, c.trial.Accuracy, c.trial.Tried, c == winner})
-		text := fmt.Sprintf("cross-validated on %s, %s reaches %s", plural.Count(c.trial.Tried, "image"), c.name, figure(c.trial))
+		var text strings.Builder
+		fmt.Fprintf(&text, "cross-validated on %s, %s reaches %s", plural.Count(c.trial.Tried, "image"), c.name, figure(c.trial))
 		for _, s := range c.trial.Sites {
 			if s.Coherence > 0 {
-				text += fmt.Sprintf(", and a coherence of %.0f%% at %s", 100*s.Coherence, s.Site)
+				fmt.Fprintf(&text, ", and a coherence of %.0f%% at %s", 100*s.Coherence, s.Site)
 			}
 		}
 		if c == winner {
-			text += "; it is the best teacher in the time"
+			text.WriteString("; it is the best teacher in the time")
 		} else if c.accuracy() >= winner.accuracy()+2*threshold.RivalGain {
 			r.advice = r.adviseMinutes(r.draft, c.pace, r.images(), c.name+", which did better on your labels, could be the teacher")
 		}
-		r.explain(text)
+		r.explain(text.String())
 	}
 }
 

@@ -140,9 +140,7 @@ func (g *Group) hasBegun(t raft.Transport) bool {
 		asked++
 		go func() { // ends with the transport at the latest
 			// Nobody votes for a candidate of term 0, or changes anything for it; the answer has the other's term.
-			request := &raft.RequestVoteRequest{RPCHeader: raft.RPCHeader{
-				ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(g.ID), Addr: []byte(t.LocalAddr()),
-			}}
+			request := &raft.RequestVoteRequest{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(g.ID), Addr: []byte(t.LocalAddr())}
 			var answer raft.RequestVoteResponse
 			if err := t.RequestVote(raft.ServerID(p.ID), raft.ServerAddress(p.Address), request, &answer); err != nil {
 				answer.Term = 0

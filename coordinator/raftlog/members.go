@@ -122,8 +122,8 @@ func (l *Log) ask(ctx context.Context, s raft.Server) (uint64, error) {
 	go func() { // ends with the transport's own timeout, at the latest
 		var a answer
 		a.err = l.transport.AppendEntries(s.ID, s.Address, &raft.AppendEntriesRequest{
-			RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(l.id), Addr: l.transport.EncodePeer(l.id, l.transport.LocalAddr())},
-			Term:      l.raft.CurrentTerm(),
+			ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(l.id), Addr: l.transport.EncodePeer(l.id, l.transport.LocalAddr()),
+			Term: l.raft.CurrentTerm(),
 		}, &a.AppendEntriesResponse)
 		heard <- a
 	}()

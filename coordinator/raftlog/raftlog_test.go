@@ -59,9 +59,7 @@ func encode(t testing.TB, l *raftlog.Log) string {
 }
 
 func submit(name string) cluster.Submit {
-	return cluster.Submit{Submission: cluster.Submission{
-		Run: name, Spec: &job.Spec{Name: name, Lanes: 2}, MinWorkers: 1, Restore: -1,
-	}}
+	return cluster.Submit{Run: name, Spec: &job.Spec{Name: name, Lanes: 2}, MinWorkers: 1, Restore: -1}
 }
 
 func join(i int) cluster.Join {

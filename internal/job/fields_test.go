@@ -18,7 +18,6 @@ func TestFieldsAreTheSpec(t *testing.T) {
 	var walk func(v reflect.Type, path string)
 	walk = func(v reflect.Type, path string) {
 		for f := range v.Fields() {
-			f := f
 			name := f.Tag.Get("yaml")
 			if written, _, _ := strings.Cut(f.Tag.Get("json"), ","); name != written {
 				t.Errorf("%s%s: the yaml name is %q and the json name %q", path, f.Name, name, f.Tag.Get("json"))

@@ -67,8 +67,5 @@ func (c Config) static() credentials.Provider {
 	if c.AccessKey == "" || c.SecretKey == "" {
 		return nil
 	}
-	return &credentials.Static{Value: credentials.Value{
-		AccessKeyID: c.AccessKey, SecretAccessKey: string(c.SecretKey), SessionToken: string(c.Session),
-		SignerType: credentials.SignatureV4,
-	}}
+	return &credentials.Static{AccessKeyID: c.AccessKey, SecretAccessKey: string(c.SecretKey), SessionToken: string(c.Session), SignerType: credentials.SignatureV4}
 }

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -88,9 +89,7 @@ func between(t *testing.T, server *teststore.Server, tls bool) *network {
 		case "cut", "headers":
 			answer := httptest.NewRecorder()
 			proxy.ServeHTTP(answer, r)
-			for k, v := range answer.Header() {
-				w.Header()[k] = v
-			}
+			maps.Copy(w.Header(), answer.Header())
 			w.WriteHeader(answer.Code)
 			_, _ = w.Write(answer.Body.Bytes()[:map[string]int{"cut": answer.Body.Len() / 2}[what]])
 			w.(http.Flusher).Flush()

@@ -201,13 +201,13 @@ func Decode(msg []byte) (Frame, error) {
 	if msg[4] != version {
 		return Frame{}, fmt.Errorf("%w: %d, here %d; run the same build on every worker", ErrVersion, msg[4], version)
 	}
-	f := Frame{Buffer: msg, Header: Header{
-		Kind: Kind(msg[5]), DType: DType(msg[6]), Attempt: msg[7],
+	f := Frame{
+		Buffer: msg, Kind: Kind(msg[5]), DType: DType(msg[6]), Attempt: msg[7],
 		Generation: le.Uint64(msg[8:]), Step: le.Uint64(msg[16:]),
 		Bucket: le.Uint32(msg[24:]), Chunk: le.Uint32(msg[28:]), Contributors: Trail(le.Uint64(msg[32:])),
 		Total: le.Uint32(msg[40:]), Count: le.Uint32(msg[44:]), Size: le.Uint16(msg[48:]), Sender: le.Uint16(msg[50:]),
 		Job: le.Uint32(msg[52:]), PayloadCRC: le.Uint32(msg[56:]),
-	}}
+	}
 	if err := f.check(); err != nil {
 		return Frame{}, fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}

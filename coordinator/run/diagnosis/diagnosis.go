@@ -13,6 +13,7 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"time"
 
 	"pupil/coordinator/api"
@@ -109,11 +110,11 @@ func (d *archive) collect(ctx context.Context) {
 			d.add(fmt.Sprintf("logs/%d-%s", i, filepath.Base(file)), hide(text))
 		}
 	}
-	problems := ""
+	var problems strings.Builder
 	for _, p := range d.problems {
-		problems += p + "\n"
+		problems.WriteString(p + "\n")
 	}
-	d.add("problems.txt", []byte(problems))
+	d.add("problems.txt", []byte(problems.String()))
 }
 
 // coordinator asks one of the coordinators about itself.

@@ -35,11 +35,11 @@ func Initials(word string) string {
 	if len(parts) < 2 {
 		return ""
 	}
-	initials := ""
+	var initials strings.Builder
 	for _, p := range parts {
-		initials += p[:1]
+		initials.WriteString(p[:1])
 	}
-	return initials
+	return initials.String()
 }
 
 // Distance counts the byte insertions, deletions, substitutions and adjacent swaps that turn a into b (optimal string alignment; Damerau, CACM 1964).

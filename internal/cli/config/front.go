@@ -84,14 +84,14 @@ func setFrontHelp(root *cobra.Command, args []string) {
 }
 
 func briefHelp(cmd *cobra.Command, c *front.Command) string {
-	flags := ""
+	var flags strings.Builder
 	for _, described := range c.Flags {
-		flags += fmt.Sprintf("  --%-18s %s", described[0], described[1])
+		fmt.Fprintf(&flags, "  --%-18s %s", described[0], described[1])
 		if value := cmd.Flag(strings.Fields(described[0])[0]).DefValue; !slices.Contains([]string{"", "0", "false", "[]"}, value) {
-			flags += " (default " + value + ")"
+			flags.WriteString(" (default " + value + ")")
 		}
-		flags += "\n"
+		flags.WriteString("\n")
 	}
 	return fmt.Sprintf("%s\n\nUsage:\n  %s\n\nExamples:\n%s\n\nEveryday flags:\n%s\nFor the other flags and the details, see %s %s.\n",
-		c.About, cmd.UseLine(), c.Example, flags, cmd.CommandPath(), flagHelpAll)
+		c.About, cmd.UseLine(), c.Example, flags.String(), cmd.CommandPath(), flagHelpAll)
 }

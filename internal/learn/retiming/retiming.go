@@ -1,7 +1,10 @@
 // Package retiming maps the steps of a job whose length has changed onto its first schedule.
 package retiming
 
-import "sort"
+import (
+	"slices"
+	"sort"
+)
 
 // History is the history of a job whose length has changed. Each change stretches the rest of the first schedule, so the steps before it stay as they were.
 type History struct {
@@ -14,8 +17,8 @@ type Change struct{ After, End int }
 
 // Scheduled returns the step that a step stands for in a first schedule of some length.
 func (r History) Scheduled(step, length int) int {
-	for i := len(r.Changes) - 1; i >= 0; i-- {
-		if c := r.Changes[i]; step > c.After {
+	for _, c := range slices.Backward(r.Changes) {
+		if step > c.After {
 			from := r.Scheduled(c.After, length)
 			return min(r.Steps-1, from+(step-c.After)*(length-from)/(c.End-c.After))
 		}

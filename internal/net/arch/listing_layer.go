@@ -86,8 +86,10 @@ func (l layer) add(b *graph.Builder) error {
 	if !fits || min(out.H, out.W, out.C) < 1 {
 		return fmt.Errorf("does not fit its input of %d x %d x %d, with images of %d pixels", in[0].H, in[0].W, in[0].C, b.Values[0].H)
 	}
-	o := graph.Op{Type: l.Type, Name: fmt.Sprint("layers.", len(b.Ops)), In: l.In, Window: l.window(), Act: l.Activation, Winograd: out.H >= winogradSide}
-	o.Offset = graph.Shape{H: l.Offset[0], W: l.Offset[1], C: l.Offset[2]}
+	o := graph.Op{
+		Type: l.Type, Name: fmt.Sprint("layers.", len(b.Ops)), In: l.In, Window: l.window(), Act: l.Activation, Winograd: out.H >= winogradSide,
+		Offset: graph.Shape{H: l.Offset[0], W: l.Offset[1], C: l.Offset[2]},
+	}
 	if l.Type == graph.Rearrange {
 		o.Runs = graph.Flattening(in[0], l.Planar)
 	}

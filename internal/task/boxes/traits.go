@@ -14,10 +14,9 @@ func (t Task) Traits() task.Traits {
 		SavedBy: "--yolo or --coco", Calibrated: describeThresholds, Uncalibrated: uncalibrated,
 		ZeroThreshold: "every cell of the map reaches; give a higher one, such as 0.02",
 
-		Labelling: task.Labelling{
-			Noun: "class", Phrase: task.PhraseOf("with boxes of", "class"), Uninformative: task.AllEmpty, Partial: true,
-			ObjectSizes: func(targets []string) (small, large float64) { return target.Sizes(target.Boxes, targets) },
-		},
-		Recipe: task.Recipe{Jittered: true, LeastToHoldOut: 40, SmallestObject: 20, CoarseStride: true},
+		Noun: "class", Phrase: task.PhraseOf("with boxes of", "class"), Uninformative: task.AllEmpty, Partial: true,
+		ObjectSizes: func(targets []string) (small, large float64) { return target.Sizes(target.Boxes, targets) },
+
+		Jittered: true, LeastToHoldOut: 40, SmallestObject: 20, CoarseStride: true,
 	}
 }

@@ -11,7 +11,8 @@ func (t Task) Traits() task.Traits {
 		Kind:     target.KindOf(t.Name()),
 		Compared: "class",
 
-		Labelling: task.Labelling{Noun: "class", Phrase: task.PhraseOf("of", "class"), TrainingPhrase: task.PhraseOf("in", "class")},
-		Recipe:    task.Recipe{Croppable: true, Mixable: true, EndsEarly: true, Raced: true, SemiSupervised: true, Skewable: true},
+		Noun: "class", Phrase: task.PhraseOf("of", "class"), TrainingPhrase: task.PhraseOf("in", "class"),
+
+		Croppable: true, Mixable: true, EndsEarly: true, Raced: true, SemiSupervised: true, Skewable: true,
 	}
 }

@@ -16,11 +16,10 @@ func (t Task) Traits() task.Traits {
 
 		SavedBy: "--masks or --coco",
 
-		Labelling: task.Labelling{
-			Noun: "class", Phrase: task.PhraseOf("with masks of", "class"), Uninformative: uninformative, Partial: true,
-			ObjectSizes: func(targets []string) (small, large float64) { return target.Sizes(target.Masks, targets) },
-		},
-		Recipe: task.Recipe{Jittered: true, LeastToHoldOut: 40, SmallestObject: 12, Uniform: 0.7},
+		Noun: "class", Phrase: task.PhraseOf("with masks of", "class"), Uninformative: uninformative, Partial: true,
+		ObjectSizes: func(targets []string) (small, large float64) { return target.Sizes(target.Masks, targets) },
+
+		Jittered: true, LeastToHoldOut: 40, SmallestObject: 12, Uniform: 0.7,
 	}
 }
 

@@ -11,10 +11,9 @@ func (t Task) Traits() task.Traits {
 		Kind:     target.KindOf(t.Name()),
 		Compared: "values",
 
-		Labelling: task.Labelling{
-			Phrase:         func([]string) string { return "with numbers" },
-			TrainingPhrase: func(bins []string) string { return "with a number from " + bins[0] + " to " + bins[len(bins)-1] },
-		},
-		Recipe: task.Recipe{StudentFeatures: true},
+		Phrase:         func([]string) string { return "with numbers" },
+		TrainingPhrase: func(bins []string) string { return "with a number from " + bins[0] + " to " + bins[len(bins)-1] },
+
+		StudentFeatures: true,
 	}
 }

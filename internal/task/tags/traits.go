@@ -14,10 +14,9 @@ func (t Task) Traits() task.Traits {
 		Compared:      "tags",
 		ZeroThreshold: "every tag reaches; give a higher one, or use --json for all scores",
 
-		Labelling: task.Labelling{
-			Noun: "tag", Phrase: task.PhraseOf("with", "tag"),
-			Uninformative: func(targets []string) string { return cmp.Or(task.AllEmpty(targets), task.AllSame(targets)) },
-		},
-		Recipe: task.Recipe{Jittered: true, StudentFeatures: true},
+		Noun: "tag", Phrase: task.PhraseOf("with", "tag"),
+		Uninformative: func(targets []string) string { return cmp.Or(task.AllEmpty(targets), task.AllSame(targets)) },
+
+		Jittered: true, StudentFeatures: true,
 	}
 }

@@ -15,7 +15,6 @@ import (
 	"pupil/internal/job"
 	"pupil/internal/job/setup"
 	"pupil/internal/model"
-	"pupil/internal/net/arch"
 	"pupil/internal/net/nn"
 	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
@@ -135,9 +134,7 @@ func JobIn(t *testing.T, folder string, test bool) (*setup.Job, storage.Bucket) 
 // Small is an untrained network with all outputs.
 func Small(t testing.TB, architecture string, channels int) *model.Model {
 	t.Helper()
-	c := nn.ModelConfig{Config: arch.Config{
-		Architecture: architecture, Width: 0.25, Outputs: 7, Size: 32, Channels: channels, Projection: 5,
-	}}
+	c := nn.ModelConfig{Architecture: architecture, Width: 0.25, Outputs: 7, Size: 32, Channels: channels, Projection: 5}
 	n, err := nn.New(c.Config)
 	if err != nil {
 		t.Fatal(err)
