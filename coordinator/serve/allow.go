@@ -6,6 +6,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
+	"pupil/internal/job/wire"
 	"pupil/internal/zoo/hubref"
 	"pupil/storage/location"
 )
@@ -31,7 +32,11 @@ func (s *server) allowed(sub cluster.Submission) error {
 	}
 	if p := sub.Spec.Pack; p != nil {
 		places = append(places, []struct{ what, url string }{
-			{"pack.images", p.Images}, {"pack.unlabelled", p.Unlabelled}, {"pack.labels", p.LabelFile()}, {"pack.faces", p.Faces}, {"pack.listing", p.Listing},
+			{"pack.images", p.Images},
+			{"pack.unlabelled", p.Unlabelled},
+			{"pack.labels", p.LabelFile()},
+			{"pack.faces", p.Faces},
+			{"pack.listing", wire.ListingFolder(sub.Spec)},
 		}...)
 		for _, site := range p.SiteList() {
 			places = append(places, struct{ what, url string }{"pack.sites", site.URL})

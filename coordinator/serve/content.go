@@ -109,7 +109,7 @@ func (s *server) sparesUploads(sub cluster.Submission) error {
 	if sub.Spec.Pack != nil && !sub.Spec.Trains() {
 		d := sub.Spec.Dataset
 		written = append(written, [][2]string{{"dataset.train", d.Train}, {"dataset.validation", d.Validation}, {"dataset.test", d.Test}}...)
-		written = append(written, [2]string{"pack.listing", sub.Spec.Pack.Listing})
+		written = append(written, [2]string{"pack.listing", wire.ListingFolder(sub.Spec)})
 	}
 	for _, w := range written {
 		key, _ := location.Relative(w[1], s.config.Storage)

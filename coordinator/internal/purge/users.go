@@ -118,7 +118,7 @@ func read(ctx context.Context, root, name, url string, r *cluster.Run) (user, er
 
 func (u *user) add(s *job.Spec) {
 	if u.packs = s.Pack != nil && !s.Trains(); s.Pack != nil {
-		u.places = append(u.places, s.Pack.Images, s.Pack.Unlabelled, s.Pack.LabelFile(), s.Pack.Faces, s.Pack.Listing)
+		u.places = append(u.places, s.Pack.Images, s.Pack.Unlabelled, s.Pack.LabelFile(), s.Pack.Faces, wire.ListingFolder(s))
 		for _, site := range s.Pack.SiteList() {
 			u.places = append(u.places, site.URL)
 		}

@@ -1,9 +1,12 @@
 package wire
 
 import (
+	"net/url"
 	"slices"
+	"strings"
 
 	"pupil/internal/data/target"
+	"pupil/internal/job"
 )
 
 // The names in the storage of a run that packs images. Its shards are handed out like those of a feature extraction.
@@ -64,3 +67,24 @@ type LeftOut struct {
 
 // ListingName is the file with the objects of a job's buckets. It is in the folder of pack.listing, or in the storage of a run that packs.
 const ListingName = "listing.gz"
+
+// ListingFolder returns where a packing job's pack.listing is now, or "" if it has none. That key is part of the job's digest, so it keeps its value when a
+// cluster's storage moves. A folder among the cluster's inputs is therefore looked for among those that have dataset.train, which does move.
+func ListingFolder(s *job.Spec) string {
+	const inputs = "/" + InputsFolder + "/"
+	listing, err := url.Parse(s.Pack.Listing)
+	if err != nil {
+		return s.Pack.Listing
+	}
+	train, err := url.Parse(s.Dataset.Train)
+	if err != nil {
+		return s.Pack.Listing
+	}
+	_, key, isInput := strings.Cut(listing.Path, inputs)
+	root, _, hasInputs := strings.Cut(train.Path, inputs)
+	if !isInput || !hasInputs {
+		return s.Pack.Listing
+	}
+	train.Path, train.RawPath = root+inputs+key, ""
+	return train.String()
+}

@@ -15,10 +15,10 @@ import (
 // This file lets all workers of a job do with one listing of its buckets.
 
 // readListings returns those that another worker of the run has stored, or else the job's plan. If none can be read, the buckets are simply listed again.
-func readListings(ctx context.Context, c *job.Pack, run storage.Bucket) *source.Listings {
+func readListings(ctx context.Context, spec *job.Spec, run storage.Bucket) *source.Listings {
 	places := []storage.Bucket{run}
-	if c.Listing != "" {
-		if b, err := buckets.Open(ctx, c.Listing); err == nil {
+	if spec.Pack.Listing != "" {
+		if b, err := buckets.Open(ctx, wire.ListingFolder(spec)); err == nil {
 			places = append(places, b)
 		}
 	}
@@ -36,12 +36,12 @@ func readListings(ctx context.Context, c *job.Pack, run storage.Bucket) *source.
 }
 
 // storeListings stores what this worker had to list. That of a plan goes where the job's own run will look for it.
-func storeListings(ctx context.Context, c *job.Pack, to storage.Bucket, l *source.Listings) (err error) {
+func storeListings(ctx context.Context, spec *job.Spec, to storage.Bucket, l *source.Listings) (err error) {
 	if !l.Changed() {
 		return nil
 	}
-	if c.For == job.PackForPlan && c.Listing != "" {
-		if to, err = buckets.Open(ctx, c.Listing); err != nil {
+	if spec.Pack.For == job.PackForPlan && spec.Pack.Listing != "" {
+		if to, err = buckets.Open(ctx, wire.ListingFolder(spec)); err != nil {
 			return fmt.Errorf("pack.listing: %w", err)
 		}
 	}

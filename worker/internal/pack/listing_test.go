@@ -1,10 +1,13 @@
 package pack_test
 
 import (
+	"errors"
 	"os"
+	"path/filepath"
 	"testing"
 
 	"pupil/internal/base/subset"
+	"pupil/internal/base/system"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
 	"pupil/internal/tools/testbucket"
@@ -55,5 +58,32 @@ func TestABucketIsListedOnce(t *testing.T) {
 	}
 	if got := pack(url, job.PackForTrain); got == want || *listings != 2 {
 		t.Errorf("without the plan's list, a run has listed the bucket %d times, and has the late image: %t", *listings-1, got != want)
+	}
+}
+
+// A moved run's datasets are in the new storage, while its pack.listing, which is part of its digest, still names the old one.
+func TestAListingMovesWithTheStorage(t *testing.T) {
+	folder, before, after := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "moved")
+	writeImages(t, folder, map[string]int{"cat": 10, "dog": 10})
+	url, _, listings := bucketOf(t, folder)
+	inputs := func(root, name string) string { return system.FileURL(filepath.Join(root, wire.InputsFolder, name)) }
+	open := func(root, datasets, purpose string) {
+		p := newPacking(t, url)
+		p.spec.Pack.For, p.spec.Pack.Listing = purpose, inputs(before, "packed")
+		p.spec.Dataset.Train, p.spec.Dataset.Test = inputs(root, datasets+"/train"), inputs(root, datasets+"/test")
+		if _, err := p.work(t); err != nil {
+			t.Fatal(err)
+		}
+	}
+	open(before, "sample", job.PackForPlan)
+	if err := os.Rename(before, after); err != nil {
+		t.Fatal(err)
+	}
+	if open(after, "packed", job.PackForTrain); *listings != 1 {
+		t.Errorf("the bucket was listed %d times; want only the plan's", *listings)
+	}
+	open(after, "sample", job.PackForPlan)
+	if _, err := os.Stat(before); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("a moved plan has written into the old storage; error %v", err)
 	}
 }

@@ -79,10 +79,10 @@ func Open(ctx context.Context, spec *job.Spec, run storage.Bucket, threads int) 
 			return nil, fmt.Errorf("pack.faces: %w", err)
 		}
 	}
-	listings := readListings(ctx, spec.Pack, run)
+	listings := readListings(ctx, spec, run)
 	train, test, err := p.list(source.WithListings(ctx, listings), spec.Pack)
 	if err == nil { // else the user may put the images in order, and resume the run
-		err = storeListings(ctx, spec.Pack, run, listings)
+		err = storeListings(ctx, spec, run, listings)
 	}
 	if err == nil && p.purpose == job.PackForPlan {
 		p.reduceToSample(train, test)
