@@ -38,9 +38,7 @@ func TestChips(t *testing.T) {
 		write("pixels", slices.Concat(c.images...))
 		write("want.json", testfile.Marshal(t, c.expected(t, name)))
 	}
-	if _, err := exec.LookPath("gcc"); err != nil {
-		check(t, exec.CommandContext(t.Context(), "../../.ci/apt", "gcc", "libc6-dev").Run())
-	}
+	needCompilers(t)
 	for _, group := range []string{"chips", "samples"} {
 		environment, err := exec.CommandContext(t.Context(), "../../.ci/pinned", group).Output()
 		check(t, err)
