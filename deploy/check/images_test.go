@@ -14,7 +14,8 @@ import (
 	"github.com/moby/buildkit/frontend/dockerfile/parser"
 )
 
-// TestContainerfile wants, of each program, an image for a user without rights. The coordinator's needs the worker next to it.
+// TestContainerfile wants, of each program, an image for a user without rights. Each gets the folder with pupil and its links, since COPY would follow
+// a link that it is given by itself.
 func TestContainerfile(t *testing.T) {
 	parsed, err := parser.Parse(bytes.NewReader(read(t, "../Containerfile")))
 	if err != nil {
@@ -40,7 +41,7 @@ func TestContainerfile(t *testing.T) {
 		if s.BaseName != "scratch" {
 			t.Errorf("%s begins with %s", s.Name, s.BaseName)
 		}
-		user, entry, has := "", "", map[string]bool{}
+		user, entry, has := "", "", false
 		for _, c := range s.Commands {
 			switch c := c.(type) {
 			case *instructions.UserCommand:
@@ -48,15 +49,23 @@ func TestContainerfile(t *testing.T) {
 			case *instructions.EntrypointCommand:
 				entry = strings.Join(c.CmdLine, " ")
 			case *instructions.CopyCommand:
-				has[c.DestPath] = slices.Equal(c.SourcePaths, []string{"/out" + c.DestPath})
+				has = has || c.DestPath == "/" && slices.Equal(c.SourcePaths, []string{"/out"})
 			}
 		}
-		if user != "65532:65532" || entry != "/"+s.Name || !has[entry] || !has["/worker"] {
-			t.Errorf("%s: user %q, entry point %q, program copied: %v", s.Name, user, entry, has)
+		if user != "65532:65532" || entry != "/"+s.Name || !has {
+			t.Errorf("%s: user %q, entry point %q, programs copied: %v", s.Name, user, entry, has)
 		}
 	}
 	if !slices.Equal(found, programs) {
 		t.Errorf("images: %s", found)
+	}
+	for _, want := range []string{"-o /out/ ./deploy/pupil", "ln -s pupil /out/coordinator", "ln -s pupil /out/worker"} {
+		if !slices.ContainsFunc(stages[0].Commands, func(c instructions.Command) bool {
+			run, ok := c.(*instructions.RunCommand)
+			return ok && strings.Contains(strings.Join(run.CmdLine, " "), want)
+		}) {
+			t.Errorf("the build does not run %q", want)
+		}
 	}
 }
 
@@ -88,7 +97,14 @@ func TestContextIsEnough(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	list := exec.Command("go", "list", "-deps", "./coordinator", "./worker") // it also wants the embedded files
+	for _, line := range ignored {
+		if folder, ok := strings.CutPrefix(line, "!"); ok {
+			if err := os.CopyFS(filepath.Join(context, folder), os.DirFS(filepath.Join(root, folder))); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	list := exec.Command("go", "list", "-deps", "./deploy/pupil") // it also wants the embedded files
 	list.Dir = context
 	if out, err := list.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)

@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -18,8 +17,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/layout"
 )
 
-// binaries reads the programs of an archive, by name.
-func binaries(file string) (map[string][]byte, error) {
+// binary reads bin/pupil from an archive. Its content is under whichever of its names comes first, and the others are hard links to that.
+func binary(file string) ([]byte, error) {
 	f, err := os.Open(file)
 	if err != nil {
 		return nil, fmt.Errorf("%w; make dist makes it", err)
@@ -39,18 +38,19 @@ func binaries(file string) (map[string][]byte, error) {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
 		parts := strings.Split(h.Name, "/")
-		if len(parts) == 3 && parts[1] == "bin" && slices.Contains(programs, parts[2]) {
-			if found[parts[2]], err = io.ReadAll(r); err != nil {
-				return nil, fmt.Errorf("%s: %s: %w", file, h.Name, err)
-			}
+		if len(parts) != 3 || parts[1] != "bin" {
+			continue
+		}
+		if h.Typeflag == tar.TypeLink {
+			found[h.Name] = found[h.Linkname]
+		} else if found[h.Name], err = io.ReadAll(r); err != nil {
+			return nil, fmt.Errorf("%s: %s: %w", file, h.Name, err)
+		}
+		if parts[2] == "pupil" && len(found[h.Name]) > 0 {
+			return found[h.Name], nil
 		}
 	}
-	for _, program := range programs {
-		if len(found[program]) == 0 {
-			return nil, fmt.Errorf("%s has no bin/%s", file, program)
-		}
-	}
-	return found, nil
+	return nil, fmt.Errorf("%s has no bin/pupil", file)
 }
 
 // write writes an index with its images as an OCI layout into a tar file, which appears whole. An engine that loads it gives it the

@@ -16,25 +16,23 @@ import (
 )
 
 const (
-	user = 65532
-	home = "/var/lib/pupil"
+	user       = 65532
+	home       = "/var/lib/pupil"
+	searchPath = "/:/usr/local/bin:/usr/bin:/bin" // The programs are in the root. The other folders serve images that are built on these.
 )
 
 // ports are those that a program may listen on.
 var ports = map[string][]string{"coordinator": {"4222", "7070", "7071", "9090"}, "worker": {"4223", "9090"}}
 
-// contents are the programs in each image. The coordinator starts the worker to time a few steps.
-var contents = map[string][]string{"coordinator": {"coordinator", "worker"}, "worker": {"worker"}}
-
-// image is a program, with the certificates of public authorities, for a user without rights.
-func image(program, version, arch string, binaries map[string][]byte, at time.Time) (v1.Image, error) {
+// image starts one of the programs, which are links to pupil. It has the certificates of public authorities, and a user without rights.
+func image(program, version, arch string, pupil []byte, at time.Time) (v1.Image, error) {
 	base, err := layer(system(), at)
 	if err != nil {
 		return nil, err
 	}
-	var files []entry
-	for _, name := range contents[program] {
-		files = append(files, entry{name: name, mode: 0o755, data: binaries[name]})
+	files := []entry{{name: "pupil", mode: 0o755, data: pupil}}
+	for _, name := range programs {
+		files = append(files, entry{name: name, mode: 0o777, link: "pupil"})
 	}
 	own, err := layer(files, at)
 	if err != nil {
@@ -42,7 +40,7 @@ func image(program, version, arch string, binaries map[string][]byte, at time.Ti
 	}
 	i, err := mutate.Append(mutate.ConfigMediaType(mutate.MediaType(empty.Image, types.OCIManifestSchema1), types.OCIConfigJSON),
 		mutate.Addendum{Layer: base, History: v1.History{Created: v1.Time{Time: at}, CreatedBy: "authorities, user, folders"}},
-		mutate.Addendum{Layer: own, History: v1.History{Created: v1.Time{Time: at}, CreatedBy: program + " " + version}})
+		mutate.Addendum{Layer: own, History: v1.History{Created: v1.Time{Time: at}, CreatedBy: "pupil " + version}})
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +51,7 @@ func image(program, version, arch string, binaries map[string][]byte, at time.Ti
 	c = c.DeepCopy()
 	c.OS, c.Architecture, c.Created = "linux", arch, v1.Time{Time: at}
 	c.Config = v1.Config{
-		User: "65532:65532", WorkingDir: home, Env: []string{"HOME=" + home}, Entrypoint: []string{"/" + program}, Cmd: []string{"--help"},
+		User: "65532:65532", WorkingDir: home, Env: []string{"HOME=" + home, "PATH=" + searchPath}, Entrypoint: []string{"/" + program}, Cmd: []string{"--help"},
 		ExposedPorts: map[string]struct{}{},
 		Labels: map[string]string{
 			"org.opencontainers.image.title": "pupil/" + program, "org.opencontainers.image.version": version,
@@ -65,12 +63,13 @@ func image(program, version, arch string, binaries map[string][]byte, at time.Ti
 	return mutate.ConfigFile(i, c)
 }
 
-// entry is a file of a layer, or a folder when it has no data.
+// entry is a file of a layer, a symbolic link, or a folder when it has neither data nor a link.
 type entry struct {
 	name  string
 	mode  int64
 	owner int
 	data  []byte
+	link  string
 }
 
 // system is what the image has besides the program.
@@ -108,7 +107,10 @@ func layer(files []entry, at time.Time) (v1.Layer, error) {
 	w := tar.NewWriter(&b)
 	for _, f := range files {
 		h := &tar.Header{Name: f.name, Mode: f.mode, Uid: f.owner, Gid: f.owner, Size: int64(len(f.data)), ModTime: at, Typeflag: tar.TypeReg, Format: tar.FormatUSTAR}
-		if f.data == nil {
+		switch {
+		case f.link != "":
+			h.Typeflag, h.Linkname = tar.TypeSymlink, f.link
+		case f.data == nil:
 			h.Typeflag = tar.TypeDir
 		}
 		if err := w.WriteHeader(h); err != nil {

@@ -3,7 +3,6 @@ package main
 import (
 	"archive/tar"
 	"bytes"
-	"compress/gzip"
 	"errors"
 	"fmt"
 	"io"
@@ -22,56 +21,50 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/validate"
 )
 
-// build are the programs of this tree for this machine's kind of processor.
-func build(t *testing.T) map[string][]byte {
+// build returns this tree's pupil for this machine's kind of processor.
+func build(t *testing.T) []byte {
 	t.Helper()
-	folder := t.TempDir()
-	cmd := exec.Command("go", "build", "-o", folder+"/", "-ldflags", "-s -w", "./coordinator", "./worker")
-	cmd.Dir, cmd.Env = "../..", append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-trimpath -gcflags=all=-dwarf=false") // as make-dist compiles
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	found := map[string][]byte{}
-	for _, p := range programs {
-		data, err := os.ReadFile(filepath.Join(folder, p))
-		if err != nil {
-			t.Fatal(err)
-		}
-		found[p] = data
-	}
-	return found
+	file := filepath.Join(t.TempDir(), "pupil")
+	command(t, "../..", "go", "build", "-o", file, "-ldflags", "-s -w", "./deploy/pupil")
+	return read(t, file)
 }
 
-// archive writes a release's archive with some programs.
-func archive(t *testing.T, folder, arch string, binaries map[string][]byte) {
+func command(t *testing.T, folder string, words ...string) {
 	t.Helper()
-	f, err := os.Create(filepath.Join(folder, "pupil-v9-linux-"+arch+".tar.gz"))
+	cmd := exec.CommandContext(t.Context(), words[0], words[1:]...)
+	cmd.Dir = folder
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v\n%s", words, err, out)
+	}
+}
+
+// archive writes a release's archive as make-dist does, with one program under several names.
+func archive(t *testing.T, folder, arch string, program []byte, names ...string) {
+	t.Helper()
+	work := t.TempDir()
+	bin := filepath.Join(work, "pupil-v9", "bin")
+	if err := os.MkdirAll(bin, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	err := os.WriteFile(filepath.Join(bin, names[0]), program, 0o755)
+	for _, name := range names[1:] {
+		err = errors.Join(err, os.Link(filepath.Join(bin, names[0]), filepath.Join(bin, name)))
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	z := gzip.NewWriter(f)
-	w := tar.NewWriter(z)
-	for _, name := range slices.Sorted(maps.Keys(binaries)) {
-		err = errors.Join(err, w.WriteHeader(&tar.Header{Name: "pupil-v9/bin/" + name, Mode: 0o755, Size: int64(len(binaries[name]))}))
-		_, writing := w.Write(binaries[name])
-		err = errors.Join(err, writing)
-	}
-	if err := errors.Join(err, w.Close(), z.Close(), f.Close()); err != nil {
-		t.Fatal(err)
-	}
+	command(t, work, "tar", "--format=ustar", "--sort=name", "-I", "gzip -1", "-cf", filepath.Join(folder, "pupil-v9-linux-"+arch+".tar.gz"), "pupil-v9")
 }
 
 // TestImages packs the programs and reads the images back: whole, for both kinds of machines, as the Containerfile makes them. The
-// program in them runs, and another run gives the same bytes.
+// programs in them run, and another run gives the same bytes.
 func TestImages(t *testing.T) {
-	own := build(t)
-	folder := t.TempDir()
+	folder, binaries := t.TempDir(), map[string][]byte{runtime.GOARCH: build(t)}
 	for _, arch := range architectures {
-		there := own
 		if arch != runtime.GOARCH {
-			there = map[string][]byte{"coordinator": []byte("a coordinator for " + arch), "worker": []byte("a worker for " + arch)}
+			binaries[arch] = []byte("a program for " + arch)
 		}
-		archive(t, folder, arch, there)
+		archive(t, folder, arch, binaries[arch], "pupil", "coordinator", "worker")
 	}
 	args := []string{folder, "v9", "1700000000"}
 	if err := run(args); err != nil {
@@ -111,7 +104,7 @@ func TestImages(t *testing.T) {
 				t.Errorf("%s: image %d is for %v", p, n, d.Platform)
 			}
 			checkConfig(t, p, architectures[n], i)
-			checkFiles(t, p, i, own[p], architectures[n] == runtime.GOARCH)
+			checkFiles(t, p, i, binaries[architectures[n]], architectures[n] == runtime.GOARCH)
 		}
 	}
 	if err := run(args); err != nil {
@@ -175,12 +168,12 @@ func checkConfig(t *testing.T, program, arch string, i v1.Image) {
 	}
 }
 
-// checkFiles wants the files of an image to be for a user without rights, and its program to run, when it is of this machine's kind.
+// checkFiles wants the files of an image to be for a user without rights, and its programs to run by their names, when they are of this machine's kind.
 func checkFiles(t *testing.T, program string, i v1.Image, binary []byte, runs bool) {
 	t.Helper()
 	r := mutate.Extract(i)
 	defer r.Close()
-	found := map[string]*tar.Header{}
+	root, found := t.TempDir(), map[string]*tar.Header{}
 	for files := tar.NewReader(r); ; {
 		h, err := files.Next()
 		if errors.Is(err, io.EOF) {
@@ -190,19 +183,20 @@ func checkFiles(t *testing.T, program string, i v1.Image, binary []byte, runs bo
 			t.Fatal(err)
 		}
 		found[strings.Trim(h.Name, "/")] = h
-		if h.Name != program || !runs {
-			continue
+		switch file := filepath.Join(root, h.Name); {
+		case h.Typeflag == tar.TypeSymlink:
+			if err := os.Symlink(h.Linkname, file); err != nil {
+				t.Fatal(err)
+			}
+		case h.Name == "pupil":
+			data, err := io.ReadAll(files)
+			if err = errors.Join(err, os.WriteFile(file, data, h.FileInfo().Mode())); err != nil || !bytes.Equal(data, binary) {
+				t.Fatalf("%s: %d bytes, want %d; %v", program, len(data), len(binary), err)
+			}
 		}
-		file := filepath.Join(t.TempDir(), program)
-		data, err := io.ReadAll(files)
-		if err = errors.Join(err, os.WriteFile(file, data, h.FileInfo().Mode())); err != nil || !bytes.Equal(data, binary) {
-			t.Fatalf("%s: %d bytes, want %d; %v", program, len(data), len(binary), err)
-		}
-		cmd := exec.Command(file, "--version")
-		cmd.Env = []string{}
-		if out, err := cmd.CombinedOutput(); err != nil || !strings.HasPrefix(string(out), program+" ") || !strings.Contains(string(out), "numerics") {
-			t.Errorf("%s --version: %v\n%s", program, err, out)
-		}
+	}
+	if runs {
+		checkPrograms(t, root)
 	}
 	_, stage, _ := strings.Cut(string(read(t, "../Containerfile")), "RUN mkdir -p ")
 	stage, _, _ = strings.Cut(stage, "&&")
@@ -215,18 +209,40 @@ func checkFiles(t *testing.T, program string, i v1.Image, binary []byte, runs bo
 	if h := found["etc/ssl/certs/ca-certificates.crt"]; h == nil || h.Size < 100_000 || h.Uid != 0 {
 		t.Errorf("%s: authorities %+v", program, h)
 	}
-	if found["worker"] == nil {
-		t.Errorf("%s: the image has no worker", program)
+	for _, name := range programs {
+		if h := found[name]; h == nil || h.Linkname != "pupil" {
+			t.Errorf("%s: %s is %+v", program, name, h)
+		}
 	}
-	if h := found[program]; h == nil || h.Mode != 0o755 || h.Uid != 0 {
-		t.Errorf("%s: program %+v", program, h)
+	if h := found["pupil"]; h == nil || h.Mode != 0o755 || h.Uid != 0 {
+		t.Errorf("%s: pupil is %+v", program, h)
 	}
+}
+
+// checkPrograms wants each name in an image's root to start its own program, and pupil to find the worker there.
+func checkPrograms(t *testing.T, root string) {
+	t.Helper()
+	start := func(name string, args ...string) string {
+		cmd := exec.CommandContext(t.Context(), filepath.Join(root, name), args...)
+		cmd.Env = []string{"HOME=" + t.TempDir(), "PUPIL_S3_CREDENTIALS=env"}
+		out, err := cmd.CombinedOutput()
+		if err != nil {
+			t.Errorf("%s %s: %v\n%s", name, args, err, out)
+		}
+		return string(out)
+	}
+	for _, name := range []string{"pupil", "coordinator", "worker"} {
+		if out := start(name, "--version"); !strings.HasPrefix(out, name+" ") || !strings.Contains(out, "numerics") {
+			t.Errorf("%s --version prints %s", name, out)
+		}
+	}
+	start("pupil", "run", "../examples/demo.yaml", "--storage", t.TempDir(), "--workers", "1", "--set", "steps=1", "--set", "dataset.test=")
 }
 
 // TestWrongUse wants an error that says what is missing, and no file.
 func TestWrongUse(t *testing.T) {
 	empty, half := t.TempDir(), t.TempDir()
-	archive(t, half, "amd64", map[string][]byte{"worker": []byte("x")})
+	archive(t, half, "amd64", []byte("x"), "worker")
 	for _, c := range []struct {
 		args []string
 		want string
@@ -234,7 +250,7 @@ func TestWrongUse(t *testing.T) {
 		{nil, "got 0 arguments"},
 		{[]string{empty, "v9", "yesterday"}, `the time is "yesterday"`},
 		{[]string{empty, "v9", "0"}, "pupil-v9-linux-amd64.tar.gz: no such file or directory; make dist makes it"},
-		{[]string{half, "v9", "0"}, "pupil-v9-linux-amd64.tar.gz has no bin/coordinator"},
+		{[]string{half, "v9", "0"}, "pupil-v9-linux-amd64.tar.gz has no bin/pupil"},
 	} {
 		if err := run(c.args); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%q: %v, want %q", c.args, err, c.want)

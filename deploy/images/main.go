@@ -46,17 +46,17 @@ func run(args []string) error {
 	if err != nil {
 		return fmt.Errorf("the time is %q; give seconds since 1970", args[2])
 	}
-	archives := map[string]map[string][]byte{}
+	binaries := map[string][]byte{}
 	for _, arch := range architectures {
 		name := fmt.Sprintf("pupil-%s-linux-%s.tar.gz", version, arch)
-		if archives[arch], err = binaries(filepath.Join(folder, name)); err != nil {
+		if binaries[arch], err = binary(filepath.Join(folder, name)); err != nil {
 			return err
 		}
 	}
 	for _, program := range programs {
 		var index v1.ImageIndex = mutate.IndexMediaType(empty.Index, types.OCIImageIndex)
 		for _, arch := range architectures {
-			i, err := image(program, version, arch, archives[arch], time.Unix(seconds, 0).UTC())
+			i, err := image(program, version, arch, binaries[arch], time.Unix(seconds, 0).UTC())
 			if err != nil {
 				return fmt.Errorf("image of %s for %s: %w", program, arch, err)
 			}
