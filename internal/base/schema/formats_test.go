@@ -102,7 +102,7 @@ func formatsOf(release string) []format {
 // refuses a newer version as that.
 func TestFormats(t *testing.T) {
 	all := append(slices.Concat(formatsOf("890fa17"), formatsOf("b87f006"), formatsOf("77ab16e"), formatsOf("5ac5353"), formatsOf("4115c1d"), formatsOf("0e08a69"),
-		formatsOf("836ba2b"), formatsOf("da100cd")),
+		formatsOf("836ba2b"), formatsOf("da100cd"), formatsOf("9104786"), formatsOf("f6a1da3")),
 		format{"../../../../../coordinator/cluster/testdata/snapshot.json", true, func(_ *testing.T, data []byte) (any, error) { return cluster.Decode(data) }})
 	for _, f := range all {
 		t.Run(f.file[:min(60, len(f.file)-1)], func(t *testing.T) {

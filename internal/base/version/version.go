@@ -44,7 +44,7 @@ func Numerics() int {
 }
 
 // Release is the number of the newest release. deploy/make-release raises it.
-const Release = "0.9.0"
+const Release = "0.10.0"
 
 // Line is what --version prints after the command's name.
 func Line() string {

@@ -20,10 +20,12 @@ var Released = []string{
 	"0e08a69fff94750d92826f217119ff73a3705c21",
 	"836ba2b7d723008988c12018829b21097504b9e4",
 	"da100cdfdcab9a57b1adfc227fe33ec2f9bd1513",
+	"9104786a38c3d94142162d486578a379e8c53001",
+	"f6a1da32b53c37ac92cfbb920e64a01a5960542c",
 }
 
 // LastRelease is the commit of version.Release, from which the tests upgrade a cluster.
-const LastRelease = "9104786a38c3d94142162d486578a379e8c53001"
+const LastRelease = "f6a1da32b53c37ac92cfbb920e64a01a5960542c"
 
 // Previous returns the binaries of a commit, built from what is committed there. They stay in the cache.
 func Previous(t testing.TB, name string) Binaries {
@@ -32,7 +34,7 @@ func Previous(t testing.TB, name string) Binaries {
 	if err != nil {
 		t.Fatalf("this clone does not have the commit %.12s, whose programs the test runs: get it with git fetch --unshallow, or from where the clone is from", name)
 	}
-	folder, err := teststore.Cached("pupil-"+commit[:12], []string{"coordinator", "worker"}, func(into string) error {
+	folder, err := teststore.Cached("pupil-"+commit[:12], []string{"pupil", "coordinator", "worker"}, func(into string) error {
 		tree := t.TempDir()
 		if _, err := git("archive", "-o", filepath.Join(tree, "tree.tar"), commit); err != nil {
 			return fmt.Errorf("the tree of %s: %w", commit, err)
@@ -40,7 +42,10 @@ func Previous(t testing.TB, name string) Binaries {
 		if out, err := exec.Command("tar", "-xf", filepath.Join(tree, "tree.tar"), "-C", tree).CombinedOutput(); err != nil {
 			return fmt.Errorf("the tree of %s: %w\n%s", commit, err, out)
 		}
-		return buildFrom(tree, into, commit[:7])
+		if err := buildFrom(tree, into, commit[:7]); err != nil {
+			return err
+		}
+		return link(into)
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -149,6 +149,41 @@ var releases = map[string]struct {
 			"yolo.json":     {"worker", "predict", "more/detector/yolo.onnx", "more/new", "--threshold", "0.02", "--json"},
 		},
 	},
+	"9104786": {
+		job: "student: { architecture: resnet20, width: 0.125, size: 28, channels: 1 }\n" +
+			"teacher: { model: teacher, once: true, head: { fit: true, label_prior: true } }\n" +
+			"loss: [{ name: kl, features: logits }, { name: cross_entropy, label_prior: true }]\n" +
+			"optimizer: { name: adamw, learning_rate: 0.01 }\nevaluate: { quick: true, brief: true }\ncheckpoint: { every: 4, keep: 2 }\n",
+		questions: map[string][]string{
+			"cascade.json":  {"worker", "predict", "more/sites/best", "more/new", "--json"},
+			"share.json":    {"worker", "predict", "more/sites/best", "more/new", "--teacher-share", "1", "--json"},
+			"student.json":  {"worker", "predict", "more/sites/student", "more/new", "--json"},
+			"labels.json":   {"worker", "predict", "more/sites/student", "more/new", "--prior", "labels", "--json"},
+			"north.json":    {"worker", "predict", "more/sites/best", "more/new", "--prior", "north", "--json"},
+			"exported.json": {"worker", "predict", "more/exported.safetensors", "more/new", "--prior", "north", "--json"},
+			"sized.json":    {"worker", "predict", "more/sized", "more/new", "--size", "40", "--json"},
+			"unsized.json":  {"worker", "predict", "more/sized", "more/new", "--json"},
+		},
+	},
+	"f6a1da3": {
+		job: "student: { architecture: resnet20, width: 0.125, size: 28, channels: 1, draft: true }\nviews: { student: { warp: 0.4 } }\n" +
+			"teacher: { model: teacher, once: true, head: { fit: true, own: true } }\nloss: [{ name: kl, features: logits }]\n" +
+			"optimizer: { name: adamw, learning_rate: 0.01 }\nevaluate: { quick: true, brief: true, min_recall: disc=0.5 }\ncheckpoint: { every: 4, keep: 2 }\n",
+		questions: map[string][]string{
+			"student.json":        {"worker", "predict", "more/parts/student", "more/new", "--json"},
+			"likeliest.json":      {"worker", "predict", "more/parts/student", "more/new", "--min-recall", "none", "--json"},
+			"lower.json":          {"worker", "predict", "more/parts/student", "more/new", "--min-recall", "scratch=0.6", "--json"},
+			"cascade.json":        {"worker", "predict", "more/parts/best", "more/new", "--json"},
+			"share.json":          {"worker", "predict", "more/parts/best", "more/new", "--teacher-share", "1", "--json"},
+			"exported.json":       {"worker", "predict", "more/exported.safetensors", "more/new", "--json"},
+			"updated.json":        {"worker", "predict", "more/parts-2/student", "more/new", "--json"},
+			"own.json":            {"worker", "predict", "more/own/best", "more/new", "--json"},
+			"tags.json":           {"worker", "predict", "more/tags", "more/new", "--json"},
+			"tags-other.json":     {"worker", "predict", "more/tags", "more/new", "--min-recall", "square=0.7", "--json"},
+			"boxes.json":          {"worker", "predict", "more/boxes", "more/new", "--json"},
+			"boxes-exported.json": {"worker", "predict", "more/boxes-exported.safetensors", "more/new", "--json"},
+		},
+	},
 }
 
 // identifyParty is the command that names the faces of a drawn party, with a model and a gallery of 4115c1d.

@@ -91,22 +91,25 @@ func copyCurrent(into string) error {
 	if err != nil {
 		return err
 	}
-	b, pupil := binariesIn(into), filepath.Join(into, "pupil")
-	if err := os.WriteFile(pupil, program, 0o755); err != nil {
+	if err := os.WriteFile(filepath.Join(into, "pupil"), program, 0o755); err != nil {
 		return err
 	}
-	return errors.Join(os.Link(pupil, b.Coordinator), os.Link(pupil, b.Worker))
+	return link(into)
 }
 
+// link gives the pupil in a folder its two other names.
+func link(folder string) error {
+	b := binariesIn(folder)
+	return errors.Join(os.Link(b.Pupil(), b.Coordinator), os.Link(b.Pupil(), b.Worker))
+}
+
+// buildFrom builds the pupil of a tree into a folder.
 func buildFrom(tree, dir, version string) error {
 	flags := "-s -w" // as `make build` links them
 	if version != "" {
 		flags += " -X pupil/internal/base/version.version=" + version
 	}
 	cmd := exec.Command("go", "build", "-o", dir+string(filepath.Separator), "-ldflags", flags, "./deploy/pupil")
-	if tree != Root() { // The pupil of release 0.9.0 only starts these.
-		cmd.Args = append(cmd.Args, "./coordinator", "./worker")
-	}
 	cmd.Dir = tree
 	cmd.Env = append(os.Environ(), "GOGC=400") // the compiler is faster with more memory
 	if out, err := cmd.CombinedOutput(); err != nil {

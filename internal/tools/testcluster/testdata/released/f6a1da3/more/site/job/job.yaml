@@ -1,0 +1,52 @@
+# Written by coordinator init. Edit it as you like; docs/job.md describes every key.
+# The method is answers, since the teacher has a head; see docs/recipe.md.
+# To preview the augmentations: coordinator views job.yaml
+name: site
+dataset:
+  train: train # 75 images of 3 classes
+  test: test # 15 more, held out from training to measure accuracy
+  sites: north # where the student will be used; some of the images are from there
+  refit_sha256: a3a787ef83b00f47f57cc498eb59e7d48d24daf05c38b8b8dadc905e4ca65d5e # their checksum: any other test set has no part in the training
+teacher:
+  model: teacher # the trained network to learn from
+  size: 32 # input size in pixels; it works best at the size that it was trained with
+  quantized: true # runs in int8 and int16, which is faster
+  head:
+    fit: true # fit a classifier on its features that labels the images
+    information: 1 # also fit it to the unlabelled images, by prior mutual information
+    open: true # but not to those that seem to be of other classes
+    clusters: true # at a site, check the classes against the images' clusters
+student:
+  architecture: resnet20 # small and fast
+  width: 0.125 # channel multiplier; wider is more accurate but slower
+  size: 32 # from --set
+  channels: 3 # colour
+  init: start # initial weights
+  draft: true # it will read large photographs at a fraction of their size, which is much faster
+batch: 8 # from --set
+lanes: 1 # from --set
+wide_statistics: true # keeps the batch norms' small variances accurate with many lanes
+views:
+  student:
+    shift: 0.0625 # small random shifts
+    flip: 0.5 # probability of a horizontal flip; use 0 if left and right matter
+    brightness: 0.2 # random changes of brightness
+    contrast: 0.2
+    normalize:
+      mean: [0.19508782679738562, 0.18689435572406043, 0.17678290473090277] # the normalisation that the initial weights were trained with
+      std: [0.18988791125857743, 0.16708459653514132, 0.17588618898384564]
+loss:
+  - name: kl # match the teacher's predictions, which include the labels
+    features: logits
+optimizer:
+  name: adamw
+  learning_rate: 0.02 # from --set
+  weight_decay: 0.05
+checkpoint:
+  every: 25 # from --set
+  keep: 2 # from --set
+evaluate:
+  quick: true # evaluate on a sample at the end, which takes a minute instead of many
+  brief: true # and leave further metrics to worker eval
+  exemplars: 0 # from --set
+steps: 30 # from --set
