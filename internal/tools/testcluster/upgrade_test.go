@@ -10,7 +10,10 @@ import (
 	"pupil/internal/tools/testcluster"
 )
 
-const otherRelease = "is from another release"
+const (
+	otherRelease = "is from another release"
+	sameRelease  = "install the same release"
+)
 
 // TestUpgrade stops a cluster of the last release in the middle of a run, and starts this tree's programs on its folders. The run resumes by itself, and
 // its checkpoints are those of a run that nothing disturbs.
@@ -67,7 +70,7 @@ func TestUpgradeLeavesNobodyBehind(t *testing.T) {
 			t.Errorf("a worker %s:\n%s", who, w.Text())
 		}
 	}
-	refused("that is ahead of the cluster", next, "upgrade the older one")
+	refused("that is ahead of the cluster", next, sameRelease)
 	for i := range c.Nodes {
 		if i > 0 {
 			refused("while the coordinators differ", next, "")
@@ -75,7 +78,7 @@ func TestUpgradeLeavesNobodyBehind(t *testing.T) {
 		terminate(t, c.Nodes[i])
 		c.StartNode(i)
 	}
-	refused("that is behind the cluster", before, otherRelease)
+	refused("that is behind the cluster", before, sameRelease)
 	c.Use(next)
 	c.JSON(new(any), submit...)
 }
