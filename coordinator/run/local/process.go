@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -30,6 +31,16 @@ type process struct {
 	logged int64        // bytes of the log that are from earlier processes
 }
 
+// localEnvironment is a worker's environment without the variables by which the user reaches a cluster. They would make a local worker ask its own
+// run's broker for TLS, or turn to that cluster.
+func localEnvironment() []string {
+	ofCluster := []string{"PUPIL_COORDINATOR", "PUPIL_INVITE", "PUPIL_INVITE_FILE", "PUPIL_TLS_CA", "PUPIL_TLS_CERT", "PUPIL_TLS_KEY"}
+	return slices.DeleteFunc(workercmd.Environment(), func(variable string) bool {
+		name, _, _ := strings.Cut(variable, "=")
+		return slices.Contains(ofCluster, name)
+	})
+}
+
 // startProcess runs the worker binary with its messages in a log file. It stands in a process group of its own, so that
 // Ctrl-C reaches only the coordinator, and ends when ctx does: as its standard input is closed, then after grace by SIGKILL.
 func startProcess(ctx context.Context, binary, id, logs string, env, args []string) (*process, error) {
@@ -45,7 +56,7 @@ func startProcess(ctx context.Context, binary, id, logs string, env, args []stri
 	p.logged, _ = p.log.Seek(0, io.SeekEnd) // with 0, their last words may be taken for this one's
 	p.kills = system.CountKills()
 	p.cmd = exec.CommandContext(ctx, binary, args...)
-	p.cmd.Env = append(workercmd.Environment(), env...)
+	p.cmd.Env = append(localEnvironment(), env...)
 	p.cmd.Stdout, p.cmd.Stderr = p.log, p.log
 	p.cmd.SysProcAttr = system.OwnGroup()
 	p.cmd.Cancel = func() error { return p.life.Close() }
