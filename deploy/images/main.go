@@ -61,7 +61,7 @@ func run(args []string) error {
 				return fmt.Errorf("image of %s for %s: %w", program, arch, err)
 			}
 			index = mutate.AppendManifests(index, mutate.IndexAddendum{
-				Add: i, Descriptor: v1.Descriptor{Platform: &v1.Platform{OS: "linux", Architecture: arch}},
+				Add: i, Platform: &v1.Platform{OS: "linux", Architecture: arch},
 			})
 		}
 		file := filepath.Join(folder, fmt.Sprintf("pupil-%s-%s.oci.tar", program, version))
