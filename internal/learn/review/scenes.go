@@ -2,6 +2,7 @@ package review
 
 import (
 	"iter"
+	"math"
 
 	"pupil/internal/base/subset"
 	"pupil/internal/kernel/vector"
@@ -52,8 +53,8 @@ func (s *space) reach(image int) float32 {
 // crowds marks the images that are similar without being a series: trousers on white, or any class in the features of a network that was trained on it.
 //
 // A crowd is a large group that thins out at its edge, and in which an image's first neighbour is hardly nearer than its last. The views of a still
-// camera have no such edge, and those of a moving one lie along a path. The small groups of a crowd's class are taken for parts of its edge, and so
-// are those of all classes if crowds are common.
+// camera have no such edge, and those of a moving one lie along a path. The small groups of a crowd's class are taken for parts of its edge. If crowds
+// are common, so are those of all classes, and a large group needs no edge.
 func (s *space) crowds() []bool {
 	parts := joined(subset.All(len(s.images)), s.near(sameScene))
 	bordering, counted := map[int]int{}, map[[2]int]bool{}
@@ -69,15 +70,10 @@ func (s *space) crowds() []bool {
 		}
 	}
 	crowded, classes, members := make([]bool, len(s.images)), map[int]bool{}, 0
+	dense := map[int]bool{}
 	for _, group := range groups {
-		if bordering[parts.Root(group[0])] < 2 {
-			continue
-		}
-		ratios := make([]float64, len(group))
-		for at, i := range group {
-			ratios[at] = float64(s.reach(i) / max(1-s.neighbours[i][0].Cosine, 1e-6))
-		}
-		if vector.Median(ratios) < alongPath {
+		root := parts.Root(group[0])
+		if dense[root] = large[root] && s.isDense(group); dense[root] && bordering[root] >= 2 {
 			members += len(group)
 			for _, i := range group {
 				crowded[i], classes[s.images[i].Label] = true, true
@@ -86,7 +82,24 @@ func (s *space) crowds() []bool {
 	}
 	everywhere := float64(members) >= seriesShare*float64(len(s.images))
 	for i, image := range s.images {
-		crowded[i] = crowded[i] || (everywhere || classes[image.Label]) && !large[parts.Root(i)]
+		root := parts.Root(i)
+		crowded[i] = crowded[i] || everywhere && dense[root] || (everywhere || classes[image.Label]) && !large[root]
 	}
 	return crowded
+}
+
+// isDense reports whether a group fills many dimensions, unlike a path. In d dimensions the distance of the k-th neighbour grows as k to the power of 2/d,
+// so the fourth one's ratio is the root of the sixteenth one's. The fourth also decides for a group that is most of its class: if that is small, the
+// sixteenth lies at its far edge.
+func (s *space) isDense(group []int) bool {
+	ratio := func(k int) float64 {
+		ratios := make([]float64, len(group))
+		for at, i := range group {
+			near := s.neighbours[i]
+			ratios[at] = float64((1 - near[min(k, len(near))-1].Cosine) / max(1-near[0].Cosine, 1e-6))
+		}
+		return vector.Median(ratios)
+	}
+	label := s.images[group[0]].Label
+	return ratio(neighbours) < alongPath || label >= 0 && 2*len(group) > len(s.members[label]) && ratio(4) < math.Sqrt(alongPath)
 }
