@@ -199,10 +199,31 @@ func (c *contest) compareAnswers(ctx context.Context) (err error) {
 	gaps, threshold := c.options.Curve.Gaps, c.options.Threshold()
 	both := offerOf(job.BestCascade, c.options.Both(gaps.Share(threshold)))
 	both.TeacherShare, both.Worst = gaps.Share(threshold), c.options.Both(1).Milliseconds
+	if both.FamiliarShare, err = c.familiarShare(ctx, threshold); err != nil {
+		return err
+	}
 	c.choice.Images, c.choice.Models = len(scoring), []wire.Offer{
 		c.scored(c.choice.Models[0], scoring, 0), c.scored(both, scoring, threshold), c.scored(c.choice.Models[1], scoring, gaps.Threshold(1)),
 	}
 	return nil
+}
+
+// familiarShare is the teacher's share of the images of learned series, or nil if too few were set aside. The student is surer of these, so the share of
+// the others alone would be too high for a user whose images come from the same series.
+func (c *contest) familiarShare(ctx context.Context, threshold float64) (*float64, error) {
+	if c.choice.AtSites {
+		return nil, nil
+	}
+	own, err := c.familiarOutputs(ctx, c.measured)
+	if err != nil || len(own.Sums) == 0 {
+		return nil, err
+	}
+	gaps := make(cascade.Gaps, len(own.Sums))
+	for i := range gaps {
+		gaps[i] = cascade.Gap(model.Shifted(own.Result(i).Logits, c.own))
+	}
+	slices.Sort(gaps)
+	return new(gaps.Share(threshold)), nil
 }
 
 // scored adds the figure that a threshold gives on some held-out images. It is an accuracy if all have labels, and otherwise the agreement with the teacher.

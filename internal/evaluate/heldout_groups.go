@@ -104,12 +104,17 @@ func (e *evaluation) numbered(sums []string) (numbers []int) {
 	return numbers
 }
 
+// familiarOutputs returns a network's outputs for the images that were set aside, or none if they are too few to measure anything.
+func (e *evaluation) familiarOutputs(ctx context.Context, m *model.Model) (model.Features, error) {
+	if len(e.setAside) < grouping.LeastMeasured {
+		return model.Features{}, nil
+	}
+	return e.collect(ctx, m, images.FromNumbers(e.test, e.setAside).As(e.classes), func(done int) { e.report("%d images of learned series", done) })
+}
+
 // scoreFamiliar measures a classifier on the images that were set aside. It returns nil if they are too few.
 func (e *evaluation) scoreFamiliar(ctx context.Context, m *model.Model, c *model.Classifier, meanRecall bool) (*wire.Familiar, error) {
-	if len(e.setAside) < grouping.LeastMeasured {
-		return nil, nil
-	}
-	f, err := e.collect(ctx, m, images.FromNumbers(e.test, e.setAside).As(e.classes), func(done int) { e.report("%d images of learned series", done) })
+	f, err := e.familiarOutputs(ctx, m)
 	if f = f.Labelled(); err != nil || len(f.Labels) == 0 {
 		return nil, err
 	}

@@ -19,7 +19,8 @@ export function drawChoice({ number, choice }) {
   if (!choice) return;
   say(get("choice-measure"), choice.models[0].agreement === undefined ? "Accuracy" : "Agrees with the teacher");
   fill(get("models"), choice.models.map((m) => {
-    const score = m.mean_recall ?? m.accuracy ?? m.agreement, passed = m.worst_milliseconds ? `${percent(m.teacher_share ?? 0)} of the images go to the teacher, and take ${amount(m.worst_milliseconds)} ms` : "";
+    const shares = [m.familiar_teacher_share, m.teacher_share ?? 0].filter((share) => share !== undefined).sort((a, b) => a - b).map((share) => percent(share));
+    const score = m.mean_recall ?? m.accuracy ?? m.agreement, passed = m.worst_milliseconds ? `${shares.join(" to ")} of the images go to the teacher, and take ${amount(m.worst_milliseconds)} ms` : "";
     return make("tr", {}, make("th", { scope: "row" }, `${titles[m.model]} `, make("small", { text: passed })),
       ...[score === undefined ? "–" : percent(score), amount(m.megabytes), amount(m.milliseconds)].map((text) => make("td", { className: "n", text })),
       make("td", {}, m.model === choice.chosen ? make("span", { className: "in-use", text: "In use" }) : button("Use", () => use(number, m.model), { className: "small" })));

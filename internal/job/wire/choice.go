@@ -35,6 +35,9 @@ type Offer struct {
 	Milliseconds float64 `json:"milliseconds"`                 // the mean
 	Worst        float64 `json:"worst_milliseconds,omitempty"` // of a cascade: for an image that goes to the teacher
 	TeacherShare float64 `json:"teacher_share,omitempty"`      // of a cascade: of the held-out images
+
+	// FamiliarShare is the teacher's share of the images of series or groups that the student has learned. It is nil if too few of them are held out.
+	FamiliarShare *float64 `json:"familiar_teacher_share,omitempty"`
 }
 
 // Offer returns a model, or nil if the choice lacks it. The choice may be nil too.
@@ -55,6 +58,9 @@ func (c *Choice) Table() string {
 		fmt.Fprintf(&out, "%s  %s  %5.1f MB  %5.1f ms per image", o.Model, o.score(), o.Megabytes, o.Milliseconds)
 		if o.Model == job.BestCascade {
 			fmt.Fprintf(&out, " on average, and %.1f for the %.0f%% that go to the teacher", o.Worst, 100*o.TeacherShare)
+		}
+		if o.FamiliarShare != nil {
+			fmt.Fprintf(&out, " from new series; from learned ones %.0f%% do", 100**o.FamiliarShare)
 		}
 		out.WriteString("\n")
 	}

@@ -3,6 +3,8 @@
 package testcluster_test
 
 import (
+	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"strings"
@@ -61,8 +63,8 @@ func TestBest(t *testing.T) {
 	}
 	testfile.Copy(t, filepath.Join(folder, "moved"), s.Choice.Folder)
 	alone, _ := rightOf(t, folder, "run/student few/test")
-	// The run's share is that of new series, which are harder than random images.
-	if right, share := rightOf(t, folder, "moved few/test"); right < 0.8 || right < alone+0.1 || share < cascade.TeacherShare-0.3 || share > cascade.TeacherShare+0.2 {
+	// The teacher's features gather each class tightly. If those passed for series, only unusual images would be held out, and the share would be too high.
+	if right, share := rightOf(t, folder, "moved few/test"); right < 0.8 || right < alone+0.1 || math.Abs(share-cascade.TeacherShare) > 0.15 || s.Init.InSeries {
 		t.Errorf("the cascade has %v with a share of %v, and its student %v; the run says %+v", right, share, alone, cascade)
 	}
 	expect(t, string(runIn(t, folder, programs.Worker, "predict moved few/test/1 --min-precision 0.7 --sort sorted")), "\tsorted/1/")
@@ -84,6 +86,35 @@ func TestBest(t *testing.T) {
 	if left, err := filepath.Glob(filepath.Join(folder, "run/best/teacher/*")); len(left) > 0 || err != nil {
 		t.Errorf("the earlier model has left %v: %v", left, err)
 	}
+}
+
+// TestBestOfLearnedGroups: half of the user's test images are of groups in training. The run gives the teacher's share for each half, as predict finds it.
+func TestBestOfLearnedGroups(t *testing.T) {
+	t.Parallel()
+	u := updater{t, clothes(t, 40)}
+	for _, split := range []string{"train", "test"} {
+		for i, file := range filesIn(t, u.path("few/"+split)) {
+			half, group := "learned", i%20
+			if split == "test" && i%2 == 1 {
+				half, group = "new", 20+i
+			}
+			name := fmt.Sprintf("%s/%s%d-group%d.png", filepath.Dir(file), split, i, group)
+			if u.move("few/"+split+"/"+file, "few/"+split+"/"+name); split == "test" {
+				testfile.Write(t, u.path(half+"/"+name), testfile.Read(t, u.path("few/test/"+name)))
+			}
+		}
+	}
+	s := u.do(`train few run --best=cascade --groups (group\d+)` + hasty(fashionTeacher()))
+	cascade := s.Choice.Offer(job.BestCascade)
+	if cascade.FamiliarShare == nil {
+		t.Fatalf("%+v", cascade)
+	}
+	for half, want := range map[string]float64{"new": cascade.TeacherShare, "learned": *cascade.FamiliarShare} {
+		if _, share := rightOf(t, u.folder, "run/best "+half); math.Abs(share-want) > 0.05 { // A few images are copies, which the run leaves out.
+			t.Errorf("the teacher gets %v of the images of %s groups, and the run says %v", share, half, want)
+		}
+	}
+	expect(t, s.Choice.Table(), `go to the teacher from new series; from learned ones \d+% do`)
 }
 
 // TestBestOnACluster: with few labels, unlabelled images set the threshold. The cascade is downloaded, and deleted with its run.
