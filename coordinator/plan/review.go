@@ -137,17 +137,32 @@ func (d draft) relateHeldOut(ctx context.Context, copies map[string]bool, known 
 	for _, sum := range held {
 		isHeld[sum] = true
 	}
+	earlier, err := d.earlierReview(ctx)
+	if err != nil {
+		return err
+	}
+	familiar, groups := earlier.Familiar, earlier.Series
 	for _, found := range d.reviews() {
-		known.Familiar = append(known.Familiar, found.Leaks(review.Series, train, held)...)
-		for _, series := range found.Groups() {
-			if series = slices.DeleteFunc(series, func(sum string) bool { return !isHeld[sum] }); len(series) > 1 {
-				known.Series = append(known.Series, series)
-			}
+		familiar, groups = append(familiar, found.Leaks(review.Series, train, held)...), append(groups, found.Groups()...)
+	}
+	heldOf := func(sums []string) []string { return slices.DeleteFunc(sums, func(sum string) bool { return !isHeld[sum] }) }
+	for _, series := range groups {
+		if series = heldOf(series); len(series) > 1 {
+			known.Series = append(known.Series, series)
 		}
 	}
-	known.Familiar = subset.Without(known.Familiar, nil)
+	known.Familiar = subset.Without(heldOf(familiar), nil)
+	known.InSeries = known.InSeries || earlier.InSeries
 	known.Test, known.Leaked, known.Copies = d.split.test.data.Digest(), len(known.Familiar), all-len(held)
 	return nil
+}
+
+// earlierReview returns what the run before an update has found. The update's own review may have seen fewer of the old images, or only their pixels.
+func (d draft) earlierReview(ctx context.Context) (dataset.Review, error) {
+	if u := d.survey.update; u != nil && u.parent.Train != nil {
+		return u.parent.Train.Review(ctx, u.parent.Test)
+	}
+	return dataset.Review{}, nil
 }
 
 // recordCopies finds the held-out images that are copies of learned ones, and stores their checksums so that no score counts them.

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"pupil/internal/data/dataset"
 	"pupil/internal/task/comparison"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
@@ -174,6 +175,22 @@ func TestUpdateAtARecall(t *testing.T) {
 	}
 }
 
+// TestUpdateKeepsTheSeries: held-out images whose series the first run has learned stay out of the comparison, though the update sees no such series.
+func TestUpdateKeepsTheSeries(t *testing.T) {
+	t.Parallel()
+	u := updater{t, clothes(t, 40)}
+	u.move("few/train/1", "trousers/1")
+	u.do("train few/train shop --teacher none" + tinyStudent)
+	var review dataset.Review
+	file := u.path("shop/job/train/review.json")
+	testfile.JSON(t, testfile.Read(t, file), &review)
+	review.Familiar = sumsOf(t, u.path("shop/job/test"))[:25]
+	testfile.Write(t, file, testfile.Marshal(t, review))
+	if s := u.do("update shop trousers --set steps=2"); s.Init.Leaked < 25 || s.Comparison.Images > s.Init.HeldOut-25 {
+		t.Errorf("%d of %d held-out images are of learned series:%s", s.Init.Leaked, s.Init.HeldOut, s.Comparison.Text())
+	}
+}
+
 // TestUpdateOfOtherTasks: each starts where the old student ended, though its outputs change.
 func TestUpdateOfOtherTasks(t *testing.T) {
 	t.Parallel()
@@ -181,9 +198,8 @@ func TestUpdateOfOtherTasks(t *testing.T) {
 	check := func(first, second updated) {
 		t.Helper()
 		c := second.Comparison
-		same := c.Images == first.Score.Images // unless the first score has left out the images of learned series
-		if len(second.Init.Classes) <= len(first.Init.Classes) || c.Images < first.Score.Images ||
-			same && math.Abs(c.All.Old-first.Score.Value) > 1e-6 || math.Abs(c.All.New-c.All.Old) > c.Margin+0.05 {
+		if len(second.Init.Classes) <= len(first.Init.Classes) || c.Images != first.Score.Images ||
+			math.Abs(c.All.Old-first.Score.Value) > 1e-6 || math.Abs(c.All.New-c.All.Old) > c.Margin+0.05 {
 			t.Errorf("%v, from %s%s", second.Init.Classes, first.Score.Text, c.Text())
 		}
 	}
@@ -192,6 +208,11 @@ func TestUpdateOfOtherTasks(t *testing.T) {
 	u.move("few/train/3", "more/images/3")
 	labelClothes(t, u.path("few/train"))
 	labelClothes(t, u.path("more/images"))
+	for _, folder := range []string{"few/train/", "more/images/"} { // A subfolder of like images would pass for a series, which no score counts.
+		for _, file := range filesIn(t, u.path(folder)) {
+			u.move(folder+file, folder+filepath.Base(file))
+		}
+	}
 	for task, table := range map[string]string{"tags": "tags.csv", "number": "height.csv"} {
 		first := u.do("train few/train " + task + " --teacher none --task " + task + " --labels few/" + table + tinyStudent)
 		check(first, u.do("update "+task+" more/images --labels more/"+table+idle))
