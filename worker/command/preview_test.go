@@ -7,11 +7,11 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
 
-	"pupil/internal/base/system"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/intake"
 	"pupil/internal/data/source"
@@ -66,9 +66,6 @@ steps: 2
 	return filepath.Join(folder, "job.yaml")
 }
 
-// paced is how many of 16 images a teacher without time sees all the same, to show its pace: a batch on each thread, and one more.
-func paced() int { return min(4*system.Threads()+1, 16) }
-
 func TestPreview(t *testing.T) {
 	sheet, words := filepath.Join(t.TempDir(), "caught.png"), headJob(t, reader(t, "siglip"), 0)
 	text, progress, err := perform(previewCommand(), nil, words, "--set", `teacher.head.prompt="a {}"`, "--sheet", sheet, "--json", "--progress")
@@ -86,9 +83,6 @@ func TestPreview(t *testing.T) {
 	defer f.Close()
 	if _, err := png.Decode(f); err != nil {
 		t.Error(err)
-	}
-	if text, _, err := perform(previewCommand(), nil, headJob(t, copied(t), 3), "--minutes", "1e-9"); err != nil || !strings.Contains(text, fmt.Sprintf("processed %d of 16 images", paced())) {
-		t.Errorf("without time: %s, %v", text, err)
 	}
 	trial, _, err := perform(previewCommand(), nil, headJob(t, copied(t), 8), "--trial", "--set", "teacher.head.labelled=10")
 	if err != nil || !regexp.MustCompile(`processed 10 of 10 images; cross-validated accuracy is (90|100).0% on 10`).MatchString(trial) {
@@ -124,16 +118,23 @@ func TestPreviewRefusesUnknownClasses(t *testing.T) {
 	}
 }
 
-// TestPreviewFeatures: the file has the training images and, if there is time, the held-out ones.
+// TestPreviewFeatures: the file has the training images and the held-out ones. A teacher without time stops early, but not before its pace shows.
 func TestPreviewFeatures(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // Many threads would take all images at once.
 	job, file := headJob(t, copied(t), 3), filepath.Join(t.TempDir(), "features.jsonl")
-	for minutes, want := range map[string]int{"0": 32, "1e-9": paced()} {
-		if _, _, err := perform(previewCommand(), nil, job, "--features", file, "--set", "dataset.test="+filepath.Join(filepath.Dir(job), "train"), "--minutes", minutes); err != nil {
+	preview := func(minutes string) (look wire.Look, rows int) {
+		text, _, err := perform(previewCommand(), nil, job, "--json", "--features", file, "--set", "dataset.test="+filepath.Join(filepath.Dir(job), "train"), "--minutes", minutes)
+		if err != nil {
 			t.Fatal(err)
 		}
-		if rows := regexp.MustCompile(`(?m)^{"name":"[0-9a-f]{16}","features":\[`).FindAll(testfile.Read(t, file), -1); len(rows) != want {
-			t.Errorf("--minutes %s: %d rows", minutes, len(rows))
-		}
+		testfile.JSON(t, []byte(text), &look)
+		return look, len(regexp.MustCompile(`(?m)^{"name":"[0-9a-f]{16}","features":\[`).FindAll(testfile.Read(t, file), -1))
+	}
+	if look, rows := preview("1e-9"); look.Seen < 2 || look.Seen > 8 || look.Seconds == 0 || rows != look.Seen {
+		t.Errorf("without time: %d rows, and %+v", rows, look)
+	}
+	if _, rows := preview("0"); rows != 32 {
+		t.Errorf("without a limit: %d rows", rows)
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"pupil/internal/base/sleep"
+	"pupil/internal/data/dataset"
 	"pupil/internal/evaluate"
 	"pupil/internal/ops/netns"
 	"pupil/internal/tools/testcluster"
@@ -200,7 +201,9 @@ func TestClusterGuide(t *testing.T) {
 			t.Errorf("the cluster's %s is not that of one machine", file)
 		}
 	}
-	if events := a.run(t, "coordinator events"); !strings.Contains(events, " images, of which this run has computed 0\n") {
+	var learned dataset.Manifest
+	testfile.JSON(t, testfile.Read(t, filepath.Join(a.folder, "cats/job/train/manifest.json")), &learned)
+	if events := a.run(t, "coordinator events"); !strings.Contains(events, fmt.Sprintf("has seen %d images, of which this run has computed 0\n", learned.Count)) {
 		t.Errorf("so few images are all in the teacher's trial, whose features the run should reuse:\n%s", events)
 	}
 	updateOnCluster(t, a, "")
