@@ -65,15 +65,6 @@ func ap50(t testing.TB, student, folder string) float64 {
 	return percent / 100
 }
 
-// makeProject writes a project that has some choices, and no images.
-func makeProject(t testing.TB, project string, choices map[string]any) {
-	t.Helper()
-	testfile.Write(t, filepath.Join(project, "studio.json"), testfile.Marshal(t, choices))
-	if err := os.Mkdir(filepath.Join(project, "pictures"), 0o755); err != nil {
-		t.Fatal(err)
-	}
-}
-
 // boxesStudio opens a new project with some choices and the real OWL-ViT and DINOv2, and brings a folder of images.
 func boxesStudio(t testing.TB, choices map[string]any, images string, classes []string, truth map[string][]target.Box) (project string, page *studioBrowser) {
 	t.Helper()

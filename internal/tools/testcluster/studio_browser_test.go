@@ -1,8 +1,9 @@
-//go:build browser
+//go:build browser || journeys
 
 package testcluster_test
 
 import (
+	"archive/zip"
 	"bufio"
 	"bytes"
 	"encoding/json"
@@ -17,6 +18,15 @@ import (
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 )
+
+// makeProject writes a project that has some choices, and no images.
+func makeProject(t testing.TB, project string, choices map[string]any) {
+	t.Helper()
+	testfile.Write(t, filepath.Join(project, "studio.json"), testfile.Marshal(t, choices))
+	if err := os.Mkdir(filepath.Join(project, "pictures"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+}
 
 // startStudio starts coordinator studio, and returns the address of its page.
 func startStudio(t testing.TB, project string, args ...string) (*exec.Cmd, string) {
@@ -97,4 +107,18 @@ func (b *studioBrowser) close() {
 	if err := errors.Join(b.in.Close(), b.cmd.Wait()); err != nil {
 		b.t.Errorf("the browser: %v\n%s", err, b.messages.String())
 	}
+}
+
+// unzipped returns a folder with the files of a zip archive.
+func unzipped(t *testing.T, file string) string {
+	t.Helper()
+	saved, err := zip.OpenReader(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	folder := t.TempDir()
+	if err := errors.Join(os.CopyFS(folder, saved), saved.Close()); err != nil {
+		t.Fatal(err)
+	}
+	return folder
 }

@@ -25,14 +25,9 @@ func TestStudioWithTeacher(t *testing.T) {
 	_, url := startStudioIn(t, withHub, project)
 	page := startBrowser(t)
 
-	var played struct {
-		Actions, Labels    int
-		Accuracy, Estimate float64
-	}
+	var played map[string]any // TestJourneyInTheStudio has the limits for these figures.
 	page.step(map[string]any{"step": "play", "url": url, "pictures": heap, "truth": truth}, &played)
-	if t.Logf("%+v", played); played.Actions > 100 || played.Accuracy < 0.88 {
-		t.Errorf("after %d clicks and keys the teacher gets %.1f%% of the other images right", played.Actions, 100*played.Accuracy)
-	}
+	t.Log(played)
 	page.step(map[string]any{"step": "edit"}, new(any))
 
 	planted := plant(t, filepath.Join(project, "pictures"), truth)

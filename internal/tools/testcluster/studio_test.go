@@ -3,8 +3,6 @@
 package testcluster_test
 
 import (
-	"archive/zip"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -20,7 +18,7 @@ import (
 	"pupil/internal/tools/testfile"
 )
 
-// TestStudio goes from a folder of images to an exported student on the page of coordinator studio, without a teacher. The page is closed during the
+// TestStudio goes from a folder of images to a student on the page of coordinator studio, without a teacher. The page is closed during the
 // upload, the program is killed during the training, and a class is renamed after it. The accuracy is that which the commands get.
 func TestStudio(t *testing.T) {
 	t.Parallel()
@@ -81,18 +79,13 @@ func TestStudio(t *testing.T) {
 
 	overrides := map[string]string{"epochs": "30", "checkpoint.every": "50", "lanes": "1", "student.width": ""}
 	var result struct {
-		Share, Says, File, Note   string
+		Share, Says, Note         string
 		Findings, Classes, Places []string
 		Heat                      bool
 	}
 	step(map[string]any{"step": "further", "overrides": overrides, "picture": fresh, "from": "down", "to": "upright"}, &result)
 	if result.Says != "upright" || !result.Heat || !slices.Contains(result.Classes, "upright") || !slices.Contains(result.Places, "Android") {
 		t.Errorf("the student: %+v", result)
-	}
-	var alone struct{ Says string }
-	step(map[string]any{"step": "alone", "file": filepath.Join(unzipped(t, result.File), "student", "index.html"), "picture": fresh}, &alone)
-	if !strings.Contains(alone.Says, "upright") {
-		t.Errorf("the saved page says %q", alone.Says)
 	}
 	page.close()
 	if err := studio.Process.Signal(syscall.SIGINT); err != nil {
@@ -127,20 +120,6 @@ func TestStudio(t *testing.T) {
 	if want := percent(*s.Accuracy); result.Share != want {
 		t.Errorf("the page says %s, and coordinator run %s", result.Share, want)
 	}
-}
-
-// unzipped returns a folder with the files of a zip archive.
-func unzipped(t *testing.T, file string) string {
-	t.Helper()
-	saved, err := zip.OpenReader(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	folder := t.TempDir()
-	if err := errors.Join(os.CopyFS(folder, saved), saved.Close()); err != nil {
-		t.Fatal(err)
-	}
-	return folder
 }
 
 // recognised counts the images of a part of a training's job to which worker classify says their class.

@@ -174,7 +174,7 @@ const steps = {
     return { share: await share() };
   },
 
-  // further trains on with other settings, renames a class, and tries and exports the student.
+  // further trains on with other settings, renames a class, and tries the student.
   async further({ overrides, picture, from, to }) {
     await page.click("text=Settings of this training");
     for (const [key, value] of Object.entries(overrides)) await page.fill(`[aria-label="${key}"]`, value);
@@ -197,7 +197,7 @@ const steps = {
     await page.waitForSelector("#export-code >> text=ImageClassifier.createFrom");
     Object.assign(seen, { says: await page.textContent("#answer h3"), heat: await page.isVisible("#heat"), places: await texts("#places b") });
     await inspect("use");
-    return { ...seen, file: await saveExport("browser") };
+    return seen;
   },
 
   // once repeats drops and clicks, and edits from two tabs. Each must do what the user has seen, and only once.
@@ -260,7 +260,9 @@ const steps = {
     await saved.goto("file://" + file);
     await saved.setInputFiles("#file", picture);
     await saved.waitForSelector("#answer .row");
-    return { says: await saved.textContent("#answer .row") };
+    const says = await saved.textContent("#answer .row");
+    await saved.close();
+    return { says };
   },
 
   // play labels unsorted images as the page suggests, and counts clicks and keys. A class's name counts as one.
@@ -306,6 +308,15 @@ const steps = {
     }
     const { album } = await until((s) => s.album.settled);
     return { actions, labels: album.pictures - album.unsorted, accuracy: await accuracy(truth), estimate: album.estimate?.accuracy };
+  },
+
+  // deliver trains a student as the page proposes, and saves it as a page of its own.
+  async deliver() {
+    await page.click("#go");
+    await page.click("#start-training");
+    await finished(1);
+    await page.click("#to-use");
+    return saveExport("browser");
   },
 
   // edit labels by keyboard alone and by dragging, and takes it all back.

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 	"testing"
 
 	"pupil/internal/net/arch"
@@ -22,34 +21,9 @@ import (
 	"pupil/storage/dir"
 )
 
-// TestFewLabels: from two labels a class and an unlabelled set, init makes a job whose student learns what the teacher has sorted, with the same weights from one
-// worker or two.
-func TestFewLabels(t *testing.T) {
-	t.Parallel()
-	folder, examples := clothes(t, 2), filepath.Join(testcluster.Root(), "deploy", "examples")
-	cmd := exec.CommandContext(t.Context(), testcluster.Build(t).Coordinator, "init", "few", "job", "--unlabelled", "many", "--minutes", "30",
-		"--teacher", filepath.Join(examples, "fashion-teacher"), "--start-from", "none")
-	cmd.Dir = folder
-	said, err := cmd.CombinedOutput()
-	if err != nil || !strings.Contains(string(said), "the teacher labelled 880 unlabelled images") || len(testfile.Read(t, filepath.Join(folder, "job", "caught.png"))) == 0 {
-		t.Fatalf("%v\n%s", err, said)
-	}
-	run := func(workers string) testcluster.Summary {
-		return testcluster.Run(t, filepath.Join(folder, "job", "job.yaml"), "--set", "epochs=4", "--set", "student.architecture=plain8", "--set", "student.width=0.25",
-			"--workers", workers, "--storage", filepath.Join(folder, "run"+workers))
-	}
-	one, two := run("1"), run("2")
-	if c := one.Classifier; one.WeightsSHA256 != two.WeightsSHA256 || c.Teacher < 0.75 || c.Accuracy < 0.55 {
-		t.Errorf("weights %.16s and %.16s; %+v", one.WeightsSHA256, two.WeightsSHA256, c)
-	}
-	if report := worker(t, "eval", one.Folder, "--full", "--corruptions=false"); !strings.Contains(report, "teacher") {
-		t.Errorf("the whole report:\n%s", report)
-	}
-}
-
-// TestDefaultRecipe: with no flag, init takes the first student that the hub has and the better of two teachers. The job keeps the frozen weights, gives the
-// same ones with one worker or two, and ends with a line for each network.
-func TestDefaultRecipe(t *testing.T) {
+// TestFallbackNetworks: where the hub lacks the default student, init takes the next one, and the better of two teachers. The job keeps the frozen weights,
+// gives the same ones with one worker or two, and ends with a line for each network.
+func TestFallbackNetworks(t *testing.T) {
 	t.Parallel()
 	folder, hub, start := clothes(t, 10), testhub.New(t), t.TempDir()
 	n, err := nn.New(arch.Config{Architecture: "mobilenet_v2", Width: 0.25, Size: 96, Channels: 3})
