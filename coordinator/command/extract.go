@@ -110,7 +110,7 @@ func (l *extractRequest) run(cmd *cobra.Command, images string) error {
 		}
 		checked := checking{
 			page: l.page, asJSON: l.json,
-			Config: check.Config{Pictures: images, Model: cmp.Or(l.Network.Address, check.DefaultModel), Size: l.Network.Size, Remote: l.Features},
+			Pictures: images, Model: cmp.Or(l.Network.Address, check.DefaultModel), Size: l.Network.Size, Remote: l.Features,
 		}
 		return checked.run(cmd)
 	})

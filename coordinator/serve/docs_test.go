@@ -121,7 +121,6 @@ func TestAPIPage(t *testing.T) {
 // jsonFields lists the JSON names of a struct's fields, in Markdown.
 func jsonFields(object reflect.Type) (names []string) {
 	for f := range object.Fields() {
-		f := f
 		if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); f.Anonymous {
 			names = append(names, "the fields of "+f.Name)
 		} else {

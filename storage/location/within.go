@@ -3,6 +3,7 @@ package location
 import (
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 )
 
@@ -17,10 +18,8 @@ func Within(address, prefix string) (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("storage %q: %w", Redact(prefix), err)
 	}
-	for _, element := range strings.Split(u.Path, "/") {
-		if element == ".." {
-			return false, nil
-		}
+	if slices.Contains(strings.Split(u.Path, "/"), "..") {
+		return false, nil
 	}
 	at, below := path.Clean("/"+u.Path), path.Clean("/"+p.Path)
 	return u.Scheme == p.Scheme && u.Opaque == "" && u.User == nil && u.Host == p.Host && u.Query().Encode() == p.Query().Encode() &&
