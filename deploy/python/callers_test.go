@@ -8,7 +8,7 @@ import (
 )
 
 func TestCallers(t *testing.T) {
-	i := install(t)
+	i := install(t, "", buildWheel(t))
 	t.Run("supervision and the notebook", func(t *testing.T) {
 		i.pytest(t, []string{pinned(t, "callers", "python")}, "test_callers.py")
 	})

@@ -68,7 +68,9 @@ def build(into: Path) -> str:
         raise RuntimeError(f"pupil-vision runs on Linux and macOS, not on {platform}; on Windows, use WSL")
     tell("Compiling Pupil with Go, which takes a few minutes the first time.")
     linker = f"-s -w -X pupil/internal/base/version.version={described()}"
-    output("bash", "deploy/programs", f"{into}/bin", "-buildvcs=false", "-trimpath", "-ldflags", linker, CGO_ENABLED="0", LAUNCHERS="1")
+    # A wheel that stays on this machine can be built with Go's defaults, and so from the packages that Go has compiled already.
+    flags, environment = ([], {}) if os.environ.get("PUPIL_BUILD_LOCAL") else (["-trimpath"], {"CGO_ENABLED": "0"})
+    output("bash", "deploy/programs", f"{into}/bin", "-buildvcs=false", *flags, "-ldflags", linker, LAUNCHERS="1", **environment)
     output("go", "run", "./internal/tools/licences", "--texts", f"{into}/licences", GOOS="", GOARCH="")
     return PLATFORMS[platform]
 

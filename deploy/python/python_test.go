@@ -20,9 +20,21 @@ func TestLinters(t *testing.T) {
 	run(t, ".", nil, pinned(t, "python", "mypy"), "--cache-dir", t.TempDir(), "pupil_vision", "hatch_build.py")
 }
 
+// TestWheel runs the package's tests on the oldest Python that it supports, and on the latest.
 func TestWheel(t *testing.T) {
 	t.Parallel()
-	install(t).pytest(t, []string{pinned(t, "python", "python")}, "test_imports.py", "test_model.py", "test_routes.py", "test_processes.py", "test_training.py", "test_deepstack.py")
+	wheel := buildWheel(t)
+	for _, version := range []string{"3.14", "3.15"} {
+		t.Run(version, func(t *testing.T) {
+			t.Parallel()
+			python := pinnedFor(t, version, "python", "python")
+			if got := run(t, ".", nil, python, "--version"); !strings.HasPrefix(got, "Python "+version+".") {
+				t.Fatalf("%s is %s", python, got)
+			}
+			install(t, version, wheel).pytest(t, []string{python},
+				"test_imports.py", "test_model.py", "test_routes.py", "test_processes.py", "test_training.py", "test_deepstack.py")
+		})
+	}
 }
 
 // TestSurface checks that the package keeps the names, fields, arguments and keywords of the releases.

@@ -31,7 +31,13 @@ func run(t *testing.T, folder string, env []string, words ...string) string {
 // pinned returns the path of a program from a group of .ci/pins.
 func pinned(t *testing.T, group, program string) string {
 	t.Helper()
-	return filepath.Join(run(t, "../..", nil, ".ci/pinned", group), "bin", program)
+	return pinnedFor(t, "", group, program)
+}
+
+// pinnedFor is pinned for a version of Python, or for that of .python-version if it is "".
+func pinnedFor(t *testing.T, python, group, program string) string {
+	t.Helper()
+	return filepath.Join(run(t, "../..", nil, ".ci/pinned", group, python), "bin", program)
 }
 
 // installed is a folder with the wheel's contents in site, a copy of the tests, and their models.
@@ -40,17 +46,25 @@ type installed struct {
 	env    []string
 }
 
-func install(t *testing.T) installed {
+// buildWheel returns the path of a new wheel.
+func buildWheel(t *testing.T) string {
 	t.Helper()
 	folder := t.TempDir()
-	run(t, "../..", nil, "make", "wheel", "DIST="+folder, "TRIMMED=") // which then shares its compiled packages with the other tests
+	run(t, "../..", []string{"PUPIL_BUILD_LOCAL=1"}, "make", "wheel", "DIST="+folder, "TRIMMED=") // which then shares its compiled packages with the other tests
 	wheels, _ := filepath.Glob(filepath.Join(folder, "pupil_vision-*.whl"))
 	if len(wheels) != 1 {
 		t.Fatalf("the wheels are %q", wheels)
 	}
+	return wheels[0]
+}
+
+// install takes a version of Python as pinnedFor does.
+func install(t *testing.T, python, wheel string) installed {
+	t.Helper()
+	folder := t.TempDir()
 	site := filepath.Join(folder, "site")
 	env := []string{"PATH=" + filepath.Join(site, "bin") + ":/usr/bin:/bin:/usr/sbin", "PYTHONPATH=" + site, "PUPIL_S3_CREDENTIALS=env"}
-	run(t, folder, env, pinned(t, "python", "pip"), "install", "--quiet", "--no-index", "--no-deps", "--target", site, wheels[0])
+	run(t, folder, env, pinnedFor(t, python, "python", "pip"), "install", "--quiet", "--no-index", "--no-deps", "--target", site, wheel)
 	testfile.Write(t, filepath.Join(folder, "example.ipynb"), testfile.Read(t, "example.ipynb"))
 	testfile.Write(t, filepath.Join(folder, "clothes.tar"), testfile.Read(t, "../examples/fashion-mnist/test/shard-00000.tar"))
 	for to, from := range map[string]string{
