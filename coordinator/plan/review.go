@@ -145,7 +145,9 @@ func (d draft) relateHeldOut(ctx context.Context, copies map[string]bool, known 
 	for _, found := range d.reviews() {
 		familiar, groups = append(familiar, found.Leaks(review.Series, train, held)...), append(groups, found.Groups()...)
 	}
-	heldOf := func(sums []string) []string { return slices.DeleteFunc(sums, func(sum string) bool { return !isHeld[sum] }) }
+	heldOf := func(sums []string) []string {
+		return slices.DeleteFunc(sums, func(sum string) bool { return !isHeld[sum] })
+	}
 	for _, series := range groups {
 		if series = heldOf(series); len(series) > 1 {
 			known.Series = append(known.Series, series)
