@@ -160,7 +160,7 @@ func writeSpecimens(t *testing.T, release string) {
 		t.Fatal(err)
 	}
 	folder := copyOf(t, release)
-	draw(t, filepath.Join(folder, "pictures"))
+	drawClasses(t, filepath.Join(folder, "pictures"))
 	const job = "name: %s\ndataset: { train: dataset, test: dataset }\nbatch: 12\nlanes: 2\nsteps: %d\ncollapse: { used_classes: 0 }\n"
 	for name, text := range map[string]string{
 		"teacher.yaml": fmt.Sprintf(job, "teacher", 40) + "student: { architecture: resnet10_cifar, width: 0.03125, size: 28, channels: 1 }\n" +
@@ -211,8 +211,8 @@ func writeSpecimens(t *testing.T, release string) {
 	testfile.Copy(t, filepath.Join(specimens, release), folder)
 }
 
-// draw makes images of three classes.
-func draw(t *testing.T, folder string) {
+// drawClasses makes images of three classes.
+func drawClasses(t *testing.T, folder string) {
 	t.Helper()
 	for class, inside := range map[string]func(x, y, n int) bool{
 		"cross":   func(x, y, n int) bool { return (x-8-n)*(x-8-n) < 5 || (y-20+n)*(y-20+n) < 5 },
