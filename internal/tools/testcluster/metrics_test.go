@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -133,9 +134,7 @@ func TestMetrics(t *testing.T) {
 	samples, checkpoints := 0., 0.
 	for i, url := range urls {
 		w := scrape(t, url, tokens[i])
-		for name, f := range w {
-			all[name] = f
-		}
+		maps.Copy(all, w)
 		if n := value(w, "pupil_worker_steps_total"); n != steps {
 			t.Errorf("worker %d: %v steps, want %d", i, n, steps)
 		}
@@ -179,9 +178,7 @@ func TestMetrics(t *testing.T) {
 		t.Errorf("%v checkpoints, want 3", checkpoints)
 	}
 	leader := scrape(t, c.APIs[0], strings.TrimSpace(string(clusterToken)))
-	for name, f := range leader {
-		all[name] = f
-	}
+	maps.Copy(all, leader)
 	for _, x := range []struct {
 		want   float64
 		name   string

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -80,9 +81,7 @@ func TestJobOnStores(t *testing.T) {
 		t.Errorf("the student in the store: %+v, %v; want the weights %s", v, err, want)
 	}
 	for _, folder := range []string{here, there} {
-		for name, data := range files(t, folder) {
-			texts[name] = data
-		}
+		maps.Copy(texts, files(t, folder))
 	}
 	for name, data := range texts {
 		if bytes.Contains(data, []byte(teststore.SecretKey)) || bytes.Contains(data, []byte(teststore.AccessKey)) {
