@@ -3,7 +3,7 @@ package testcluster_test
 // stopServers is a line that a change can add to a page's commands, where the page has the reader stop the servers.
 const stopServers = "# Stop the servers.\n"
 
-// guides are the pages that TestGuides follows, the slowest first. Their samples come from photographs, and their figures say what the test's few images
+// guides are the pages that TestGuides follows. Their samples come from photographs, and their figures say what the test's few images
 // must give instead. Any figure that is not listed must be the page's own, except for timings.
 //
 // In commands, $NET is the start of loopback addresses that only this page uses: $NET.1, $NET.2 and so on.
