@@ -174,6 +174,7 @@ lint: $(GOFUMPT) $(STATICCHECK) $(ACTIONLINT) ## check formatting, static analys
 	.ci/scripts
 	$(ACTIONLINT)
 	$(ROOMY) $(GO) vet -tags $(TAGS) ./...
+	@$(ROOMY) $(GO) fix -diff -tags $(TAGS) ./... || { echo "go fix has newer ways to write this; run make format"; exit 1; }
 	$(ROOMY) $(STATICCHECK) -tags $(TAGS) ./...
 	GOARCH=arm64 $(ROOMY) $(GO) vet ./internal/kernel/...
 	$(GO) mod tidy -diff
@@ -188,7 +189,8 @@ test-arm64: ## compare arm64 with amd64 under QEMU, from kernels to clusters, an
 	@$(SUITE) emulated -v
 
 .PHONY: format
-format: $(GOFUMPT) ## format the Go files
+format: $(GOFUMPT) ## apply go fix, and format the Go files
+	$(GO) fix -tags $(TAGS) ./...
 	git ls-files '*.go' | xargs $(GOFUMPT) -w
 
 .PHONY: stores
@@ -217,11 +219,10 @@ install: build ## install the programs, example, manual and completions into PRE
 dist: ## build archives, Debian packages, a Homebrew formula and container images into dist/ (ARCH=amd64 or windows-amd64 for one platform, without images)
 	deploy/make-dist dist '$(VERSION)' $(ARCH)
 
-DIST    := dist
-TRIMMED := -trimpath
+DIST := dist
 .PHONY: wheel
 wheel: ## build the Python package with the programs inside into dist/ (GOOS and GOARCH choose another platform)
-	GOFLAGS='$(TRIMMED)' "$$(.ci/pinned python)/bin/pip" wheel --quiet --no-deps --no-build-isolation --wheel-dir '$(DIST)' ./deploy/python
+	"$$(.ci/pinned python)/bin/pip" wheel --quiet --no-deps --no-build-isolation --wheel-dir '$(DIST)' ./deploy/python
 
 .PHONY: release assets publish
 release: ## prepare a release (VERSION=v1.2.3): update the changelog and tag the commit; pushing the tag publishes it

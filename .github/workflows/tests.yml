@@ -55,6 +55,14 @@ jobs:
           node-version: 26
       - name: Install the latest Python beside the image's
         run: pip install uv && UV_PYTHON_BIN_DIR=/usr/local/bin uv python install 3.15
+      - name: Install GCC 16, which knows C23
+        if: matrix.target == 'test-exports'
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          environment-name: gcc
+          create-args: gcc=16 gxx=16
+      - if: matrix.target == 'test-exports'
+        run: echo "$MAMBA_ROOT_PREFIX/envs/gcc/bin" >>"$GITHUB_PATH"
       - uses: actions/cache@v4
         with:
           path: |

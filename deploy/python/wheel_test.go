@@ -50,7 +50,7 @@ type installed struct {
 func buildWheel(t *testing.T) string {
 	t.Helper()
 	folder := t.TempDir()
-	run(t, "../..", []string{"PUPIL_BUILD_LOCAL=1"}, "make", "wheel", "DIST="+folder, "TRIMMED=") // which then shares its compiled packages with the other tests
+	run(t, "../..", []string{"PUPIL_BUILD_LOCAL=1"}, "make", "wheel", "DIST="+folder) // which then shares its compiled packages with the other tests
 	wheels, _ := filepath.Glob(filepath.Join(folder, "pupil_vision-*.whl"))
 	if len(wheels) != 1 {
 		t.Fatalf("the wheels are %q", wheels)
