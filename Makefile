@@ -101,7 +101,8 @@ test-cluster: ## test clusters of real processes: faults, invitations, TLS, uplo
 test-training: ## train each kind of job with the real programs
 	@$(SUITE) training
 
-test-guides: ## run the commands of the manual (downloads the default models)
+test-guides: ## run the commands of the manual (installs ffmpeg, ExifTool and versitygw; downloads the default models)
+	@{ command -v curl && command -v openssl; } >/dev/null || .ci/apt curl openssl
 	@$(SUITE) guides
 
 test-browser: ## test the studio, the dashboard and exported pages (installs Chromium; downloads the default models)
