@@ -15,6 +15,10 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
 	"pupil/coordinator/api"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testface"
@@ -23,9 +27,6 @@ import (
 	"pupil/internal/tools/testonnx"
 	"pupil/internal/tools/teststore"
 	"pupil/internal/tools/testvideo"
-	"slices"
-	"strings"
-	"testing"
 )
 
 // moreClothes are the images that every reader has besides those of writeImages. No two rows share an image. In a name, # stands for a number that no

@@ -5,10 +5,11 @@ package testcluster_test
 import (
 	"fmt"
 	"path/filepath"
-	"pupil/internal/learn/featurecache"
 	"strings"
 	"sync"
 	"testing"
+
+	"pupil/internal/learn/featurecache"
 )
 
 // sharedModels are the runs that several pages need, by their folders. Each is trained once. A page that has the very same command gets that run and its

@@ -7,10 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"pupil/internal/tools/testcluster"
-	"pupil/internal/tools/testfile"
-	"pupil/internal/tools/testlimit"
-	"pupil/internal/zoo/stock"
 	"regexp"
 	"slices"
 	"strings"
@@ -18,6 +14,11 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"pupil/internal/tools/testcluster"
+	"pupil/internal/tools/testfile"
+	"pupil/internal/tools/testlimit"
+	"pupil/internal/zoo/stock"
 )
 
 // TestGuides runs the commands of the guides as a reader would, with the real models, and compares their output with the samples that the pages show.

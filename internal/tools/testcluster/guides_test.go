@@ -2,12 +2,13 @@ package testcluster_test
 
 import (
 	"path/filepath"
-	"pupil/internal/tools/testcluster"
-	"pupil/internal/tools/testfile"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"pupil/internal/tools/testcluster"
+	"pupil/internal/tools/testfile"
 )
 
 // A guidePage is a page that TestGuides follows in a folder of its own, where it finds the images of writeInputs.
