@@ -67,7 +67,7 @@ func TestMemoryIsThatOfTheGraphs(t *testing.T) {
 			t.Errorf("inference takes %+v, want %+v", r.Inference, want)
 		}
 		lane, shared := training.Bytes()+all, 8*all+2*test.moments*params
-		worker := func(bytes int64) int64 { return 80<<20 + bytes + bytes/5 } // with the program, and what is not collected yet
+		worker := func(bytes int64) int64 { return 100<<20 + bytes + bytes/5 } // with the program, and what is not collected yet
 		if want := (inspect.Peak{Lane: worker(lane + shared), Lanes: worker(3*lane + shared)}); r.Peak != want {
 			t.Errorf("%s: the peak is %+v, want %+v", test.optimizer, r.Peak, want)
 		}
@@ -101,7 +101,7 @@ func TestPrint(t *testing.T) {
 		"total 11689512 1814073344",
 		"memory with 2 images per lane",
 		"optimiser's state 94 MB",
-		"peak of a worker with 1 lane 737 MB peak of a worker with all 2 lanes 828 MB",
+		"peak of a worker with 1 lane 758 MB peak of a worker with all 2 lanes 849 MB",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q in\n%s", want, b.String())

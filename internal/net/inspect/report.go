@@ -48,8 +48,9 @@ type Change struct {
 }
 
 // program is what a worker takes without a network, and slack the memory besides what is in use, in percent: see garbage in worker/command/join.go.
+// The first counts the whole executable, about 80 MB, since some kernels map all of it and not only the pages that run.
 const (
-	program = 80 << 20
+	program = 100 << 20
 	slack   = 20
 )
 

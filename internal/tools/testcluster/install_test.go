@@ -14,8 +14,8 @@ import (
 )
 
 // TestInstalled: the example runs from an empty folder with the programs as each way of installing them leaves them.
+// It is not parallel, since TestRelease would compile the same packages at the same time.
 func TestInstalled(t *testing.T) {
-	t.Parallel()
 	work := t.TempDir()
 	shell(t, `make install PREFIX="$work/prefix"; deploy/make-dist "$work" v1 amd64; cd "$work"; tar -xzf pupil-v1-linux-amd64.tar.gz
 		grep -q 'run --example' pupil-v1-linux-amd64/README.md; grep "sha256 \"$(sha256sum <pupil-v1-linux-amd64.tar.gz | cut -c -64)" pupil.rb`, "work="+work)
