@@ -15,8 +15,8 @@ BENCHSTAT   := $(TOOLS)/benchstat-v0.0.0-20260929162123-406019bb8b68
 # The report of the soak test.
 SOAK     ?= $(BIN)/soak.json
 # The programs that make e2e-k8s runs, at the versions in its go.mod. The API server must report its version to Helm.
-KUBEVERSION := -X k8s.io/component-base/version.gitVersion=v1.37.2 -X k8s.io/component-base/version.gitMajor=1 -X k8s.io/component-base/version.gitMinor=37
-KUBERNETES  := $(CACHE)/kubernetes-v1.37.2-$(shell cksum deploy/check/cluster/go.sum | cut -d ' ' -f 1)
+KUBEVERSION := -X k8s.io/component-base/version.gitVersion=v1.37.4 -X k8s.io/component-base/version.gitMajor=1 -X k8s.io/component-base/version.gitMinor=37
+KUBERNETES  := $(CACHE)/kubernetes-v1.37.4-$(shell cksum deploy/check/cluster/go.sum | cut -d ' ' -f 1)
 
 # onnxruntime, a peer in tests and benchmarks, would otherwise send telemetry.
 export ORT_DISABLE_TELEMETRY := 1
