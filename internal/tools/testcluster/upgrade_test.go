@@ -54,7 +54,8 @@ func TestUpgrade(t *testing.T) {
 // release is refused and told what to do.
 func TestUpgradeLeavesNobodyBehind(t *testing.T) {
 	t.Parallel()
-	before, next := testcluster.Previous(t, testcluster.LastRelease), testcluster.Build(t)
+	const other = "f6a1da32b53c37ac92cfbb920e64a01a5960542c" // The last release will not do, since a tree has its edition until the job's keys change.
+	before, next := testcluster.Previous(t, other), testcluster.Build(t)
 	c := testcluster.StartClusterOf(t, before, 3)
 	submit := append([]string{"submit", demo, "--run", "one"}, shortened(5)...)
 	refused := func(who string, b testcluster.Binaries, advice string) {
