@@ -24,6 +24,8 @@ export ORT_DISABLE_TELEMETRY := 1
 ROOMY := GOGC=400
 # Other people's packages compile a third faster without inlining. Builds that share none of them with the programs use this.
 QUICK := -gcflags='all=-l -dwarf=false' -gcflags=std= -gcflags=pupil/...=
+# examine lints the module in the current folder, with some build flags. Each further module is linted by the suite that compiles it anyway.
+examine = $(GO) mod tidy -diff && $(ROOMY) $(GO) vet $(1) ./... && $(ROOMY) $(GO) fix -diff $(1) ./...
 
 .PHONY: help
 help: ## list the targets
@@ -117,7 +119,7 @@ test-hub: ## compare real Hugging Face models with their libraries' outputs (dow
 test-metrics: ## scrape a cluster, and check the alert rules and the Grafana dashboard against it
 	rm -rf $(BIN)/scrapes && mkdir -p $(BIN)/scrapes
 	@PUPIL_SCRAPES='$(CURDIR)/$(BIN)/scrapes' $(SUITE) metrics
-	cd deploy/prometheus/_check && $(ROOMY) $(GO) run $(QUICK) . ../pupil-alerts.yaml ../../grafana/pupil.json ../../../$(BIN)/scrapes
+	cd deploy/prometheus/_check && $(call examine,$(QUICK)) && $(ROOMY) $(GO) run $(QUICK) . ../pupil-alerts.yaml ../../grafana/pupil.json ../../../$(BIN)/scrapes
 
 test-packaging: build ## publish a release to a stand-in for GitHub, and install the programs in each way (installs gh and uv)
 	@$(SUITE) packaging
@@ -148,8 +150,8 @@ test-races: ## test all concurrent packages under the race detector
 
 chart: ## test the Helm chart, container images, compose file and systemd units
 	@command -v systemd-analyze >/dev/null || .ci/apt systemd
-	cd deploy/check && $(GO) mod tidy -diff && $(ROOMY) $(GO) vet $(QUICK) -tags k8s ./... && $(TEST) -count=1 $(QUICK) ./...
-	cd deploy/images && $(GO) mod tidy -diff && $(ROOMY) $(GO) vet ./... && $(TEST) -count=1 ./...
+	cd deploy/check && $(call examine,$(QUICK) -tags k8s) && $(TEST) -count=1 $(QUICK) ./...
+	cd deploy/images && $(call examine) && $(TEST) -count=1 ./...
 
 upgrades: ## test the upgrade of a cluster from the last release to this tree (needs a full clone)
 	@$(SUITE) upgrades
@@ -179,6 +181,7 @@ lint: $(GOFUMPT) $(STATICCHECK) $(ACTIONLINT) ## check formatting, static analys
 	$(ROOMY) $(STATICCHECK) -tags $(TAGS) ./...
 	GOARCH=arm64 $(ROOMY) $(GO) vet ./internal/kernel/...
 	$(GO) mod tidy -diff
+	cd internal/kernel/_gen && $(call examine) && $(ROOMY) $(STATICCHECK) ./...
 	$(ROOMY) .ci/generated
 	$(GO) run ./internal/tools/licences --check
 	@$(SUITE) platforms
@@ -199,7 +202,7 @@ stores: ## install MinIO and versitygw for the tests
 	$(GO) run ./internal/tools/teststore/build
 
 e2e-k8s: $(KUBERNETES)/whole ## test installing, upgrading and rolling back the chart on a real Kubernetes API server, and its train Job
-	cd deploy/check/cluster && $(GO) mod tidy -diff && $(GO) vet -trimpath ./... && \
+	cd deploy/check/cluster && $(call examine,-trimpath) && \
 		PUPIL_KUBERNETES=$(KUBERNETES) $(TEST) -trimpath -count=1 ./...
 	cd deploy/check && $(SUITE) k8s $(QUICK)
 

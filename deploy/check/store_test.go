@@ -13,7 +13,6 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // inTree runs Go in the repository's own module.
@@ -95,7 +94,7 @@ func TestUpgradeKeepsTheStore(t *testing.T) {
 	const minio = "minio data quay.io/" + earlier
 	withMinIO, withVersity := render(t, "storage: {bundled: {server: minio}}").objects, render(t, "").objects
 	volume := []object{{value: &corev1.PersistentVolumeClaim{
-		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "PersistentVolumeClaim"}, ObjectMeta: metav1.ObjectMeta{Name: "data-try-pupil-store-0"},
+		APIVersion: "v1", Kind: "PersistentVolumeClaim", Name: "data-try-pupil-store-0",
 	}}}
 	for _, c := range []struct {
 		bundled string
