@@ -33,6 +33,7 @@ import (
 	"pupil/internal/zoo/stock"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
+	"pupil/storage/location"
 	"pupil/storage/safetensors"
 )
 
@@ -269,4 +270,4 @@ func (l *library) keep(ctx context.Context, found *weights.Model, history learne
 }
 
 // localPath turns the URL of a file on this machine into its path, so that a new job gets its own copy.
-func localPath(address string) string { return cmp.Or(learned.LocalPath(address), address) }
+func localPath(address string) string { return cmp.Or(location.LocalPath(address), address) }

@@ -90,6 +90,14 @@ func Local(address string) bool {
 	return strings.HasPrefix(address, "file:") && Mounted(address) == nil
 }
 
+// LocalPath returns the path of a URL that is [Local], or else "".
+func LocalPath(address string) string {
+	if u, err := url.Parse(address); err == nil && Local(address) {
+		return filepath.Clean(system.FilePath(u.Path))
+	}
+	return ""
+}
+
 // FromPath returns the URL of a folder given as a path, made absolute from the working directory. An argument that is
 // a URL already is returned as it is. It lets a user write either.
 func FromPath(path string) (string, error) {

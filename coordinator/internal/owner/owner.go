@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	neturl "net/url"
 	"os"
 	"path/filepath"
 	"sync"
@@ -18,7 +17,6 @@ import (
 	"pupil/internal/base/disk"
 	"pupil/internal/base/sleep"
 	"pupil/internal/base/stall"
-	"pupil/internal/base/system"
 	"pupil/storage"
 	"pupil/storage/buckets"
 	"pupil/storage/location"
@@ -183,12 +181,8 @@ func (c *Claim) Vacate(ctx context.Context) {
 
 // emptyFolder returns the storage's path if the storage is a folder with no file but the mark, and otherwise "".
 func (c *Claim) emptyFolder() string {
-	u, err := neturl.Parse(c.Storage)
-	if err != nil || !location.Local(c.Storage) {
-		return ""
-	}
-	folder := system.FilePath(u.Path)
-	if fs.WalkDir(os.DirFS(folder), ".", func(key string, e fs.DirEntry, err error) error {
+	folder := location.LocalPath(c.Storage)
+	if folder == "" || fs.WalkDir(os.DirFS(folder), ".", func(key string, e fs.DirEntry, err error) error {
 		if err == nil && !e.IsDir() && key != File {
 			return fs.ErrExist
 		}

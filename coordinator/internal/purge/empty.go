@@ -1,7 +1,6 @@
 package purge
 
 import (
-	"net/url"
 	"os"
 	"path/filepath"
 
@@ -11,21 +10,12 @@ import (
 	"pupil/storage/location"
 )
 
-// localPath returns the folder of a URL, or "" for a store, which has no empty folders.
-func localPath(place string) string {
-	u, err := url.Parse(place)
-	if err != nil || !location.Local(place) {
-		return ""
-	}
-	return filepath.Clean(system.FilePath(u.Path))
-}
-
 // removeEmpty removes the folders that the plan has emptied, but never the coordinators' storage itself. A plan for all that is unused also takes the
 // empty folders of runs and uploads that earlier releases have deleted.
 func (p *Plan) removeEmpty() {
-	root := localPath(p.root)
+	root := location.LocalPath(p.root)
 	for _, f := range p.folders {
-		if path := localPath(f.bucket.URL()); path != "" && path != root {
+		if path := location.LocalPath(f.bucket.URL()); path != "" && path != root {
 			prune(path)
 			for path = filepath.Dir(path); root != "" && path != root && system.Within(path, root); path = filepath.Dir(path) {
 				removeIfEmpty(path)

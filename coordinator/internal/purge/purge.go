@@ -255,7 +255,7 @@ func (f folder) remove(ctx context.Context, files []storage.Object) error {
 
 // removeUnfinished removes the files that a killed process was writing in a local folder, which no listing shows.
 func (f folder) removeUnfinished() error {
-	root := localPath(f.bucket.URL())
+	root := location.LocalPath(f.bucket.URL())
 	if root == "" {
 		return nil
 	}

@@ -3,7 +3,6 @@ package learned
 import (
 	"context"
 	"encoding/json"
-	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -72,7 +71,7 @@ func Datasets(ctx context.Context, spec *job.Spec, p Provenance) (train, test *d
 // the set is nil unless the student lies in its run, whose datasets are on this machine.
 func Copies(ctx context.Context, student storage.Bucket) (*duplicate.Set, error) {
 	_, record, err := RunOf(ctx, student)
-	if record == nil || LocalPath(record.Spec.Dataset.Train) == "" {
+	if record == nil || location.LocalPath(record.Spec.Dataset.Train) == "" {
 		return nil, err
 	}
 	datasets, err := ownImages(ctx, student, record)
@@ -117,7 +116,7 @@ func ownImages(ctx context.Context, student storage.Bucket, record *wire.Record)
 // Relocate corrects the paths in a run's job after the run has been moved or renamed, alone or with the folders around it. It looks for the training
 // images, which have a digest, inside the run's folder and then outside it, and assumes that the job's other files have moved with them.
 func Relocate(ctx context.Context, spec *job.Spec, run storage.Bucket, digest string) {
-	folder, train := LocalPath(run.URL()), LocalPath(spec.Dataset.Train)
+	folder, train := location.LocalPath(run.URL()), location.LocalPath(spec.Dataset.Train)
 	if folder == "" || train == "" {
 		return
 	}
@@ -145,7 +144,7 @@ func move(spec *job.Spec, was, now string) {
 		places = append(places, &t.Model, &t.Second.Model, &t.Kept.Features, &t.Store)
 	}
 	for _, place := range places {
-		old, to := LocalPath(*place), now
+		old, to := location.LocalPath(*place), now
 		for from := range upwards(was) {
 			if path, ok := rebase(old, from, to); ok && (from == was || !exists(old)) {
 				*place = system.FileURL(path)
@@ -175,14 +174,6 @@ func upwards(folder string) func(yield func(string) bool) {
 			at = filepath.Dir(at)
 		}
 	}
-}
-
-// LocalPath returns the path of a file:// URL, or else "".
-func LocalPath(address string) string {
-	if u, err := url.Parse(address); err == nil && location.Local(address) {
-		return filepath.Clean(system.FilePath(u.Path))
-	}
-	return ""
 }
 
 func published(address string) bool {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"math"
-	"net/url"
 	"path/filepath"
 	"slices"
 
@@ -250,7 +249,7 @@ func copyFile(ctx context.Context, from Repository, to storage.Bucket, name stri
 	if err != nil {
 		return err
 	}
-	if folder := localFolder(to); folder != "" && IsFile(name) {
+	if folder := location.LocalPath(to.URL()); folder != "" && IsFile(name) {
 		if err := disk.CheckSpare(folder, info.Size()); err != nil {
 			return err
 		}
@@ -260,20 +259,11 @@ func copyFile(ctx context.Context, from Repository, to storage.Bucket, name stri
 
 // link gives a file a second name in a folder of the same disk, where it takes no room, and reports whether it could.
 func link(path string, to storage.Bucket, name string) bool {
-	folder := localFolder(to)
+	folder := location.LocalPath(to.URL())
 	if folder == "" {
 		return false
 	}
 	target := filepath.Join(folder, filepath.FromSlash(name))
 	path, err := system.RealPath(path)
 	return err == nil && disk.MkdirAll(filepath.Dir(target), 0o755) == nil && disk.Link(path, target) == nil
-}
-
-// localFolder returns a bucket's path, or "" if it is not on this machine.
-func localFolder(b storage.Bucket) string {
-	u, err := url.Parse(b.URL())
-	if err != nil || !location.Local(b.URL()) {
-		return ""
-	}
-	return system.FilePath(u.Path)
 }
