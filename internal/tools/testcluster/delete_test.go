@@ -9,8 +9,10 @@ import (
 	"testing"
 
 	"pupil/coordinator/api"
+	"pupil/internal/job/wire"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
+	"pupil/internal/tools/testlimit"
 )
 
 // deleteAll deletes every run of a cluster whose storage is a folder, and expects only some files to be left.
@@ -21,7 +23,12 @@ func deleteAll(t *testing.T, c *testcluster.Cluster, want ...string) {
 	for _, r := range runs {
 		c.JSON(&api.Deletion{}, "delete", r.Run)
 	}
-	if left := filesIn(t, filepath.Join(c.Folder, "runs")); !slices.Equal(left, want) {
+	var left []string
+	testlimit.Until(t, "the worker to take back a log that it stored during the deletion", func() bool {
+		left = filesIn(t, filepath.Join(c.Folder, "runs"))
+		return !strings.Contains(strings.Join(left, " "), "/"+wire.LogsFolder+"/")
+	})
+	if !slices.Equal(left, want) {
 		t.Errorf("after deleting %d runs, there are\n%q, want\n%q", len(runs), left, want)
 	}
 }

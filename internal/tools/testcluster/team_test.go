@@ -43,11 +43,12 @@ func TestSharedAndRestored(t *testing.T) {
 		t.Fatalf("the new cluster has %+v", s.Runs)
 	}
 	c.JSON(&api.Deletion{}, "delete", "--unused")
-	c.StartWorker("w1")
+	worker = c.StartWorker("w1")
 	if c.JSON(&long, "submit", "--run", "long", "--resume", "--wait"); long.Weights != want {
 		t.Errorf("the weights are %s, want %s", long.Weights, want)
 	}
 	c.JSON(&struct{}{}, "audit", "long")
+	terminate(t, worker) // It could otherwise be storing its log during the deletion, and would take that back only a moment later.
 
 	_, said, _ := c.Do("delete", "long", "mistyped")
 	expect(t, said, "no run mistyped.*nothing was deleted")

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"syscall"
 	"time"
 
 	"pupil/internal/job/wire"
 	"pupil/storage"
+	"pupil/storage/location"
 )
 
 // keptFiles are the newest files of a journal that stay, besides its first: 1 MB in all.
@@ -128,8 +130,13 @@ func putInRun(ctx context.Context, run storage.Bucket, key string, data []byte) 
 	}
 	record, err := run.Get(ctx, wire.RecordName, 0, 0)
 	if errors.Is(err, storage.ErrNotFound) {
-		return errors.Join(err, run.Delete(ctx, key))
-	} else if err != nil {
+		err = errors.Join(err, run.Delete(ctx, key))
+		if folder := location.LocalPath(run.URL()); folder != "" {
+			_ = syscall.Rmdir(folder) // The write has made the folder again, or has kept the deletion from removing it. It stays if it has other files.
+		}
+		return err
+	}
+	if err != nil {
 		return err
 	}
 	return record.Close()

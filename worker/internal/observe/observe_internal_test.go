@@ -5,6 +5,8 @@ import (
 	"errors"
 	"io"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -13,6 +15,8 @@ import (
 
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
+	"pupil/internal/tools/testbucket"
+	"pupil/internal/tools/testfile"
 	"pupil/storage"
 	"pupil/storage/mem"
 )
@@ -146,6 +150,21 @@ func TestRunDeletedDuringAWrite(t *testing.T) {
 			t.Errorf("after %d writes, the log is\n%s", n, text)
 		}
 	})
+}
+
+// A write that ends after the deletion makes the run's folder again. That folder must go too, unless it has somebody's files.
+func TestLateLogLeavesNoFolder(t *testing.T) {
+	runs := t.TempDir()
+	testfile.Write(t, filepath.Join(runs, "annotated", "notes.txt"), nil)
+	for name, stays := range map[string]bool{"deleted": false, "annotated": true} {
+		folder := filepath.Join(runs, name)
+		if err := putInRun(t.Context(), testbucket.Folder(t, folder), wire.LogKey("w0", 1, 0), []byte("part ended")); !errors.Is(err, storage.ErrNotFound) {
+			t.Errorf("%s: error %v", name, err)
+		}
+		if left, err := os.ReadDir(folder); (err == nil) != stays || stays && len(left) != 1 {
+			t.Errorf("%s has %v, error %v", name, left, err)
+		}
+	}
 }
 
 func TestOutage(t *testing.T) {
