@@ -27,8 +27,8 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-go@v6
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
         with:
           go-version-file: go.mod
       - name: Build
@@ -37,7 +37,7 @@ jobs:
         run: bin/worker bench | sed 's/^/    /' | tee -a "$GITHUB_STEP_SUMMARY"
       - name: Train, sort, update and export
         run: .ci/smoke bin | tee student.txt
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.runner }}
           path: student.txt
@@ -49,7 +49,7 @@ jobs:
     needs: test
     runs-on: ubuntu-24.04
     steps:
-      - uses: actions/download-artifact@v7
+      - uses: actions/download-artifact@v8
       - name: Compare the hashes
         run: |
           grep . ./*/student.txt

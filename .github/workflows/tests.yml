@@ -20,7 +20,7 @@ jobs:
     outputs:
       targets: ${{ steps.list.outputs.targets }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
       - id: list
@@ -42,28 +42,28 @@ jobs:
       image: python:3.14-bookworm
       options: --init --privileged # to reap orphaned processes, and to make network namespaces
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # the upgrade tests build earlier releases
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version-file: go.mod
           cache: false
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
       - name: Install the latest Python beside the image's
         run: pip install uv && UV_PYTHON_BIN_DIR=/usr/local/bin uv python install 3.15
       - name: Install GCC 16, which knows C23
         if: matrix.target == 'test-exports'
-        uses: mamba-org/setup-micromamba@v2
+        uses: mamba-org/setup-micromamba@v3
         with:
           environment-name: gcc
           create-args: gcc=16 gxx=16
       - if: matrix.target == 'test-exports'
         run: echo "$MAMBA_ROOT_PREFIX/envs/gcc/bin" >>"$GITHUB_PATH"
-      - uses: actions/cache@v4
+      - uses: actions/cache@v6
         with:
           path: |
             ~/go/pkg/mod
