@@ -26,9 +26,9 @@ func TestChartOnKubernetes(t *testing.T) {
 	s := start(t)
 	for _, role := range []string{"view", "edit", "admin"} { // a controller, which is not there, would join them
 		if _, err := s.client.RbacV1().RoleBindings(namespace).Create(t.Context(), &rbacv1.RoleBinding{
-			ObjectMeta: metav1.ObjectMeta{Name: role},
-			Subjects:   []rbacv1.Subject{{Kind: rbacv1.UserKind, APIGroup: rbacv1.GroupName, Name: operator}},
-			RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "system:aggregate-to-" + role},
+			Name:     role,
+			Subjects: []rbacv1.Subject{{Kind: rbacv1.UserKind, APIGroup: rbacv1.GroupName, Name: operator}},
+			RoleRef:  rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "system:aggregate-to-" + role},
 		}, metav1.CreateOptions{}); err != nil {
 			t.Fatal(err)
 		}
@@ -131,9 +131,9 @@ func (s *server) want(t *testing.T, after string, drawn map[string]map[string]st
 // makeNamespace makes one that holds pods to Kubernetes' restricted standard.
 func (s *server) makeNamespace(t *testing.T) {
 	t.Helper()
-	if _, err := s.client.CoreV1().Namespaces().Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace, Labels: map[string]string{
+	if _, err := s.client.CoreV1().Namespaces().Create(t.Context(), &corev1.Namespace{Name: namespace, Labels: map[string]string{
 		"pod-security.kubernetes.io/enforce": "restricted", "pod-security.kubernetes.io/warn": "restricted",
-	}}}, metav1.CreateOptions{}); err != nil {
+	}}, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -67,7 +67,7 @@ func (s *server) addNode(t *testing.T) {
 	t.Helper()
 	room := corev1.ResourceList{"cpu": resource.MustParse("2"), "memory": resource.MustParse("4Gi"), "pods": resource.MustParse("8")}
 	node, err := s.client.CoreV1().Nodes().Create(t.Context(), &corev1.Node{
-		ObjectMeta: metav1.ObjectMeta{Name: "node"}, Status: corev1.NodeStatus{Capacity: room, Allocatable: room},
+		Name: "node", Status: corev1.NodeStatus{Capacity: room, Allocatable: room},
 	}, metav1.CreateOptions{})
 	if err == nil {
 		node.Spec.Taints = nil // not-ready, until a kubelet reports
