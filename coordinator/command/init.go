@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -288,6 +289,11 @@ func makeJob(cmd *cobra.Command, c plan.Config) (made *plan.Result, err error) {
 	defer runtime.KeepAlive(make([]byte, 64<<20))
 	if c.Logger, err = quietLogger(cmd); err != nil {
 		return nil, err
+	}
+	if speeds := os.Getenv(plan.SpeedsVariable); speeds != "" {
+		if err := json.Unmarshal([]byte(speeds), &c.Speeds); err != nil {
+			return nil, config.Usagef("%s: %w", plan.SpeedsVariable, err)
+		}
 	}
 	ctx, stop := interrupt.Context(cmd.Context())
 	defer stop()

@@ -80,6 +80,9 @@ type Config struct {
 	Name      string // of the job; "": that of the Folder
 	Inclusive bool   // the run follows at once on this machine, and Minutes also cover Make, downloads aside
 
+	// Speeds take the place of all timings on this machine, and the run keeps its planned length however long that takes. It may be nil.
+	Speeds *Speeds `json:"-"`
+
 	Network float64 // bits a second between the Workers; 0: as measured, or a gigabit
 	Threads []int   // of each of the Workers, if they differ, in the order in which a run takes them; Cores is then typical
 	Joined  int     // workers that TimeWorkers can use
@@ -204,7 +207,12 @@ type LeftOut struct {
 var ErrNoWorkers = errors.New("no worker is free")
 
 // Make makes the folder, whole or not at all.
-func Make(ctx context.Context, c Config) (*Result, error) { return makeOn(ctx, c, newLocalMachine) }
+func Make(ctx context.Context, c Config) (*Result, error) {
+	if c.Speeds != nil {
+		return makeOn(ctx, c, newScriptedMachine)
+	}
+	return makeOn(ctx, c, newLocalMachine)
+}
 
 // makeOn is Make with a machine for the work that no cluster takes.
 func makeOn(ctx context.Context, c Config, here func(request) (machine, speed)) (*Result, error) {

@@ -10,5 +10,5 @@
 //	checks   holds each flag against the finished job
 //
 // The draft gives the requirements from which package recipe chooses the method and writes the job file. The stages leave their long computations to an executor,
-// which is this machine or a cluster. The tests use a machine with scripted speeds, and testdata has their plans.
+// which is this machine or a cluster. The proving ground gives this machine scripted speeds. The tests script its teachers too, and testdata has their plans.
 package plan

@@ -35,6 +35,9 @@ type machine interface {
 	// timeSteps trains the probe's job for a short while, with some overrides.
 	timeSteps(ctx context.Context, p probe, overrides []string) (stepTime, error)
 
+	// surveyed tells a machine with a clock of its own that so many images have been read.
+	surveyed(images int)
+
 	now() time.Time
 }
 
@@ -92,6 +95,7 @@ func newLocalMachine(r request) (machine, speed) {
 }
 
 func (*localMachine) now() time.Time { return pause.Now() }
+func (*localMachine) surveyed(int)   {}
 
 func (l *localMachine) extract(ctx context.Context, d draft, o extract.Options, c extract.TeachConfig) (_ pass, err error) {
 	if c.Store, err = l.work.bucket(wire.FeaturesFolder); err != nil {

@@ -61,6 +61,7 @@ func (p planner) plan(ctx context.Context) (_ *Result, err error) {
 	if err != nil {
 		return nil, err
 	}
+	p.executor.surveyed(len(found.all.Images))
 	d, packer, teachers := p.newDraft(found), &splitter{planner: p}, &selector{planner: p}
 	d.asked.Overrides = overrides
 	var timed timing

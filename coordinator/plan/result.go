@@ -127,5 +127,5 @@ func (p planner) result(d draft, timed timing, spec *job.Spec) *Result {
 
 // retimes reports whether the job's run may change its length to end on time.
 func (p planner) retimes(d draft) bool {
-	return p.Inclusive && !p.budget.open() && d.asked.Overrides.OnlyViews()
+	return p.Inclusive && p.Speeds == nil && !p.budget.open() && d.asked.Overrides.OnlyViews()
 }

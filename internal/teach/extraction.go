@@ -25,13 +25,14 @@ import (
 	"pupil/storage/mem"
 )
 
-// ExtractConfig says how one process extracts the features of a job's images. Only Until changes the answers.
+// ExtractConfig says how one process extracts the features of a job's images. Only Until and Most change the answers.
 type ExtractConfig struct {
 	Threads  int
 	Cache    *featurecache.Cache
 	Store    storage.Bucket        // holds the features meanwhile; nil: memory does
 	Progress func(done, total int) // may be nil
 	Until    time.Time             // when to stop, once the pace is known; zero: when all images are done
+	Most     int                   // images after which to stop, cached ones included; 0: any number
 }
 
 var errTimeIsUp = errors.New("the time limit was reached")
@@ -129,6 +130,9 @@ func (x *Extractor) extract(ctx context.Context, numbers []int, c ExtractConfig)
 	s, err := x.newExtraction(ctx, len(numbers))
 	if err != nil {
 		return nil, err
+	}
+	if c.Most > 0 {
+		numbers = numbers[:min(len(numbers), c.Most)]
 	}
 	if c.Until.IsZero() { // the order does not matter then, and this one is the quickest to read
 		numbers = slices.Sorted(slices.Values(numbers))

@@ -26,6 +26,7 @@ type TeachConfig struct {
 	HeldOut  bool           // extract the held-out images' features too
 	Sheet    string         // a PNG to write, with some unlabelled images of each class; "": none
 	Minutes  float64        // after which it makes do with the images so far, if these show its pace; 0: no limit
+	Images   int            // after which it does so, whatever the time; 0: no limit
 	Store    storage.Bucket // holds the features; nil: memory does
 	Progress func(done, total int)
 }
@@ -49,7 +50,7 @@ func Teach(ctx context.Context, spec *job.Spec, t TeachConfig) (*Result, error) 
 }
 
 func runTeacher(ctx context.Context, open func(context.Context) (*setup.Job, error), t TeachConfig) (l *Result, err error) {
-	c := teach.ExtractConfig{Threads: system.Threads(), Store: t.Store}
+	c := teach.ExtractConfig{Threads: system.Threads(), Store: t.Store, Most: t.Images}
 	began := pause.Now()
 	if c.Cache, err = userCache(); err != nil {
 		return nil, err
@@ -95,7 +96,7 @@ func runTeacher(ctx context.Context, open func(context.Context) (*setup.Job, err
 		l.Notes = append(l.Notes, warning)
 	}
 	c.Progress = func(done, total int) { t.Progress(l.Seen+done, l.Images+total) }
-	if l.held.Width = j.TeacherFeatures(); held.Count == 0 {
+	if l.held.Width = j.TeacherFeatures(); held.Count == 0 || t.Images > 0 && l.Seen+held.Count > t.Images {
 		return l, nil
 	}
 	return l, teach.ExtractOthers(ctx, j, held, c, func(sum string, features []float32) error {
@@ -144,6 +145,9 @@ func (l *Result) fit(ctx context.Context, j *setup.Job, c teach.ExtractConfig, i
 
 // Width is the number of an image's features.
 func (l *Result) Width() int { return l.held.Width }
+
+// HeldOut is the number of held-out images that have features.
+func (l *Result) HeldOut() int { return len(l.held.Sums) }
 
 // Features streams those of all images, each with its image's checksum.
 func (l *Result) Features(take func(sum string, features []float32) error) (err error) {

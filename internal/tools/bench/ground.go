@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	_ "embed"
 	"errors"
@@ -15,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 	"go.yaml.in/yaml/v3"
 
+	"pupil/coordinator/plan"
 	"pupil/internal/cli/config"
 )
 
@@ -31,12 +33,16 @@ var groundYAML []byte
 
 // situations are the contents of ground.yaml.
 type situations struct {
-	Sites   [][]labelledSet
-	Foreign string
-	Homes   []labelledSet
-	Folders map[string][]cut
-	Runs    []runSituation
+	Speeds      plan.Speeds
+	Sites       [][]labelledSet
+	Foreign     string
+	Homes       []labelledSet
+	Folders     map[string][]cut
+	Short, Long []runSituation
 }
+
+// runs returns the situations of both tiers of runs.
+func (s situations) runs() []runSituation { return slices.Concat(s.Short, s.Long) }
 
 // labelledSet is a folder with a subfolder for each class.
 type labelledSet struct {
@@ -47,16 +53,31 @@ type labelledSet struct {
 func readSituations() (s situations, err error) {
 	decoder := yaml.NewDecoder(bytes.NewReader(groundYAML))
 	decoder.KnownFields(true)
-	return s, decoder.Decode(&s)
+	err = decoder.Decode(&s)
+	for i := range s.Short {
+		s.Short[i].minutes = shortMinutes
+	}
+	for i := range s.Long {
+		s.Long[i].minutes = longMinutes
+	}
+	return s, err
 }
 
-// sort puts the attempts at whole runs into the order of their situations.
-func (s situations) sort(all attempts) attempts {
-	place := func(a attempt) int {
-		return slices.IndexFunc(s.Runs, func(r runSituation) bool { return r.situation() == a.situation })
+// at returns the attempts at a tier's situations, in their order. It marks those that today's ground and the recipes of a source tree would not repeat.
+func (s situations) at(tier []runSituation, all attempts, tree fs.FS) (found attempts, err error) {
+	recipes := map[string]string{}
+	for task := range recordedPlans {
+		if recipes[task], err = fingerprint(tree, task); err != nil {
+			return nil, err
+		}
 	}
-	slices.SortStableFunc(all, func(a, b attempt) int { return place(a) - place(b) })
-	return all
+	for _, r := range tier {
+		for _, a := range all.where(func(a attempt) bool { return a.situation == r.situation() && slices.Contains(r.ways(), a.Way) }) {
+			a.stale = a.Setup != s.setup(r, a.Way, a.Seed) || a.Recipe != "" && a.Recipe != recipes[cmp.Or(a.Task, "classes")]
+			found = append(found, a)
+		}
+	}
+	return found, nil
 }
 
 // situation is a row of the ground.
@@ -73,7 +94,7 @@ type attempt struct {
 	situation
 	Way   string `json:"way"`
 	Seed  int    `json:"seed,omitempty"`
-	Setup string `json:"setup,omitempty"` // a checksum of a run's command, images and time, and for the default of the programs too
+	Setup string `json:"setup,omitempty"` // a checksum of a run's command, images, time and speeds
 
 	Score   float64            `json:"score"`
 	Worst   float64            `json:"worst,omitempty"`   // the lowest recall of a class
@@ -83,9 +104,13 @@ type attempt struct {
 
 	Task    string  `json:"task,omitempty"` // "": classes
 	Teacher string  `json:"teacher,omitempty"`
-	Seconds float64 `json:"seconds,omitempty"`
-	GB      float64 `json:"gb,omitempty"`
-	Recipe  string  `json:"recipe,omitempty"` // the task's fingerprint
+	Pixels  int     `json:"pixels,omitempty"`
+	Steps   int     `json:"steps,omitempty"`
+	MS      float64 `json:"ms,omitempty"`      // that the student takes for an image, on one core of the machine that has trained it
+	Weights string  `json:"weights,omitempty"` // the start of their SHA-256, which any machine of the kernel class repeats
+	Recipe  string  `json:"recipe,omitempty"`  // the task's fingerprint
+
+	stale bool
 }
 
 // replaces reports whether two attempts are of the same thing.
@@ -96,24 +121,34 @@ func (a attempt) replaces(old attempt) bool {
 // ground is a run of the benchmark.
 type ground struct {
 	situations
+	peers            contest
 	sets, work, file string
 	only, ways       *regexp.Regexp
-	minutes          float64
-	seed             int
+	seeds            []int
 	again            bool
+	trial            string   // the name of a candidate for the default, or ""
+	with             []string // its further arguments
 
-	kept attempts
+	build uint32 // a checksum of the programs
+	kept  attempts
 }
 
+const groundHelp = `Try the default in many situations, against simpler ways.
+
+The tier heads fits the teachers' heads to cached features. The tier short trains students for two minutes on parts of the sets, and the tier long for ten
+on whole sets. Runs are planned for the speeds in ground.yaml, so a busy or slow machine only takes longer. The word speeds checks these, and needs a quiet one.
+
+A result is kept until its situation, the speeds or the recipe change. To judge a change before you adopt it, give it a name with --trial. That runs only the
+default, and compares it with the recorded one seed by seed.`
+
 func groundCommand() *cobra.Command {
-	var g ground
+	g := ground{peers: contest{keepMemory: true}}
 	var only, ways string
 	cmd := &cobra.Command{
-		Use: "ground [heads|runs]", Short: "Try the default in many situations, against simpler ways (resumable)",
-		Long: "Try the default in many situations, against simpler ways.\nThe tier heads fits the teachers' heads to cached features, and the tier runs trains students.\n" +
-			"The simpler ways' results are kept, so a new build repeats only the default.",
-		Args: cobra.MatchAll(cobra.MaximumNArgs(1), cobra.OnlyValidArgs), ValidArgs: []string{"heads", "runs"},
-		Example: "  bench ground heads --sets ~/sets\n  bench ground runs --sets ~/sets --only 'update|tiles' --seed 1",
+		Use: "ground {heads|short|long|speeds}...", Short: "Try the default in many situations, against simpler ways (resumable)", Long: groundHelp,
+		Args: cobra.MatchAll(cobra.MinimumNArgs(1), cobra.OnlyValidArgs), ValidArgs: []string{"heads", "short", "long", "speeds"},
+		Example: "  bench ground heads --sets ~/sets\n  bench ground short --sets ~/sets --only 'update|tiles'\n" +
+			"  bench ground short --sets ~/sets --trial average --with --set=average.decay=0.97",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if g.only, err = regexp.Compile(only); err != nil {
 				return config.Usagef("--only: %w", err)
@@ -121,7 +156,10 @@ func groundCommand() *cobra.Command {
 			if g.ways, err = regexp.Compile(ways); err != nil {
 				return config.Usagef("--ways: %w", err)
 			}
-			return g.run(cmd.Context(), !slices.Contains(args, "runs"), !slices.Contains(args, "heads"))
+			if g.with != nil && g.trial == "" {
+				return config.Usagef("--with changes the default, so it needs a --trial with a name")
+			}
+			return g.run(cmd.Context(), args)
 		},
 	}
 	f := cmd.Flags()
@@ -130,14 +168,16 @@ func groundCommand() *cobra.Command {
 	f.StringVar(&g.file, "results", groundFile, "file that keeps the results")
 	f.StringVar(&only, "only", "", "try only the situations whose `KIND: NAME` matches this regular expression")
 	f.StringVar(&ways, "ways", "", "try only the ways whose names match this one, such as default")
-	f.Float64Var(&g.minutes, "minutes", 2, "time for each training")
-	f.IntVar(&g.seed, "seed", 0, "repeat with this seed; a row has the mean of its seeds")
-	f.BoolVar(&g.again, "again", false, "measure the heads' simpler ways again too")
+	f.IntSliceVar(&g.seeds, "seeds", []int{1, 2, 3}, "of each run; processes with different seeds can share a machine")
+	f.BoolVar(&g.again, "again", false, "measure again what is not stale")
+	f.StringVar(&g.trial, "trial", "", "compare this build's default with the recorded one, and keep its results under this `NAME` in the folder for the trainings")
+	f.StringArrayVar(&g.with, "with", nil, "an argument that the trial adds to the default (repeatable)")
+	f.StringVar(&g.peers.python, "python", "", "a Python that has PyTorch (default: that of .ci/peers)")
 	cmd.MarkFlagsOneRequired("sets")
 	return cmd
 }
 
-func (g *ground) run(ctx context.Context, heads, runs bool) (err error) {
+func (g *ground) run(ctx context.Context, tiers []string) (err error) {
 	if g.situations, err = readSituations(); err != nil {
 		return err
 	}
@@ -149,27 +189,37 @@ func (g *ground) run(ctx context.Context, heads, runs bool) (err error) {
 	if _, err := os.Stat(g.sets); err != nil {
 		return config.Usagef("--sets: %w", err)
 	}
+	if err := os.MkdirAll(g.work, 0o755); err != nil {
+		return err
+	}
 	if g.kept, err = readLines[attempt](g.file); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if heads {
-		if err := g.tryHeads(ctx); err != nil {
+	for _, tier := range tiers {
+		switch runs := (map[string][]runSituation{"short": g.Short, "long": g.Long})[tier]; {
+		case tier == "speeds":
+			err = g.checkSpeeds(ctx)
+		case tier == "heads" && g.trial != "":
+			err = config.Usagef("--trial is for the tiers short and long; to try other heads, give --results a copy of %s", groundFile)
+		case tier == "heads":
+			err = g.tryHeads(ctx)
+			shown := g.kept.heads().where(func(a attempt) bool { return g.only.MatchString(a.String()) })
+			fmt.Print(shown.headTable(), "\n", shown.regrets())
+		case g.trial != "":
+			err = g.tryCandidate(ctx, g.chosen(runs))
+		default:
+			err = g.tryTier(ctx, g.chosen(runs))
+		}
+		if err != nil {
 			return err
 		}
-		fmt.Print(g.shown().heads().headTable(), "\n", g.shown().heads().regrets())
-	}
-	if runs {
-		if err := g.tryRuns(ctx); err != nil {
-			return err
-		}
-		fmt.Print("\n", g.shown().runs().runTable(), "\n", g.shown().runs().regrets())
 	}
 	return nil
 }
 
-// shown returns the results of the situations that were asked for.
-func (g *ground) shown() attempts {
-	return g.sort(g.kept.where(func(a attempt) bool { return g.only.MatchString(a.String()) }))
+// chosen returns the situations of a tier that were asked for.
+func (g *ground) chosen(tier []runSituation) []runSituation {
+	return slices.DeleteFunc(slices.Clone(tier), func(r runSituation) bool { return !g.only.MatchString(r.situation().String()) })
 }
 
 // keep records some attempts.

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -11,121 +10,232 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
+	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
+	"pupil/coordinator/plan"
 	"pupil/internal/job/wire"
+	"pupil/internal/learn/featurecache"
+	"pupil/internal/zoo/lookup"
+	"pupil/internal/zoo/stock"
+	"pupil/internal/zoo/weights"
+	"pupil/storage/location"
 )
 
-// This file holds the ground's tier of whole runs.
+// This file holds the ground's tiers of runs.
+
+const shortMinutes, longMinutes = 2, 10
 
 const (
 	oldStudent   = "old student"    // the way of an update that does nothing
 	teachersHead = "teacher's head" // the way without a student, whose words are the arguments of fit-head
+	inPyTorch    = "PyTorch"        // the way of peers/finetune.py
 )
 
-// runSituation is an entry of runs in ground.yaml.
+// runSituation is an entry of short or long in ground.yaml.
 type runSituation struct {
-	Kind, Name string
-	Apart      bool
+	Kind, Name   string
+	Apart, Timed bool
 
 	First, Train string            // the arguments of train; with a First, Train has those of update
 	Ways         map[string]string // those of train too; "..." stands for Train
+	PyTorch      peerSettings
 	Test         string
-	Recall       bool    // the score is the mean recall, and not the accuracy
+	Judged       string  // byMeanRecall, byAUC, or "" for the task's usual score
 	Span         float64 // of a number, whose score is the share of this that its mean error leaves
+
+	minutes float64
+}
+
+// peerSettings say how PyTorch fine-tunes in a situation. Without a Step it does not.
+type peerSettings struct {
+	Size, Frozen int
+	Whole        bool
+	Step         float64 // seconds
 }
 
 func (r runSituation) situation() situation { return situation{r.Kind, r.Name, r.Apart} }
 
 // ways returns the names of its ways, the default first.
 func (r runSituation) ways() []string {
+	all := []string{byDefault}
 	if r.First != "" {
-		return slices.Concat([]string{byDefault, oldStudent}, slices.Sorted(maps.Keys(r.Ways)))
+		all = append(all, oldStudent)
 	}
-	return slices.Concat([]string{byDefault}, slices.Sorted(maps.Keys(r.Ways)))
+	if all = append(all, slices.Sorted(maps.Keys(r.Ways))...); r.PyTorch.Step > 0 {
+		all = append(all, inPyTorch)
+	}
+	return all
 }
 
 // words returns the arguments of a way.
 func (r runSituation) words(way string) []string {
-	line := map[string]string{byDefault: r.Train, oldStudent: r.First}[way] + strings.Replace(r.Ways[way], "...", r.Train, 1)
+	line := map[string]string{byDefault: r.Train, inPyTorch: r.Train, oldStudent: r.First}[way] + strings.Replace(r.Ways[way], "...", r.Train, 1)
 	return strings.Fields(line)
 }
 
-func (g *ground) tryRuns(ctx context.Context) error {
-	build := crc32.NewIEEE()
+// identify returns a checksum of all that decides a training but the programs.
+func (s situations) identify(words []string, minutes float64, seed int) string {
+	var cuts [][]cut
+	for _, word := range words {
+		cuts = append(cuts, s.Folders[strings.TrimPrefix(word, "@")])
+	}
+	return checksum(words, cuts, minutes, seed, s.Speeds)
+}
+
+// setup returns a checksum of all that decides an attempt's score but the programs.
+func (s situations) setup(r runSituation, way string, seed int) string {
+	parts := []any{s.identify(r.words(way), r.minutes, seed), r.Test, s.Folders[r.Test], r.Judged, r.Span}
+	switch way {
+	case byDefault:
+		parts = append(parts, s.identify(r.words(oldStudent), r.minutes, seed))
+	case inPyTorch:
+		parts = append(parts, r.PyTorch, usualRate)
+	}
+	return checksum(parts...)
+}
+
+// tryTier measures what is missing or stale in some situations, and prints their tables.
+func (g *ground) tryTier(ctx context.Context, tier []runSituation) error {
+	found, err := g.complete(ctx, tier)
+	if err == nil {
+		fmt.Print("\n", found.runTables())
+	}
+	return err
+}
+
+// tryCandidate measures the default of a trial, and compares it with the recorded one.
+func (g *ground) tryCandidate(ctx context.Context, tier []runSituation) error {
+	recorded, err := g.at(tier, g.kept, os.DirFS("."))
+	if err != nil {
+		return err
+	}
+	candidate := *g
+	candidate.file, candidate.kept, candidate.ways = filepath.Join(g.work, g.trial+".jsonl"), nil, regexp.MustCompile("^"+byDefault+"$")
+	tier = slices.DeleteFunc(tier, func(r runSituation) bool { return r.Apart && g.only.String() == "" })
+	for i := range tier {
+		tier[i].Train = strings.Join(append([]string{tier[i].Train}, g.with...), " ")
+	}
+	found, err := candidate.complete(ctx, tier) // Only the trainings are remembered, since they know their build.
+	if err == nil {
+		fmt.Print("\n", found.gains(recorded.by(byDefault)))
+	}
+	return err
+}
+
+// complete measures what is missing or stale in some situations, and returns all their attempts.
+func (g *ground) complete(ctx context.Context, tier []runSituation) (attempts, error) {
+	known, err := g.at(tier, g.kept, os.DirFS("."))
+	if err == nil {
+		err = g.identifyBuild()
+	}
+	if err != nil {
+		return nil, err
+	}
+situations:
+	for _, r := range tier {
+		for _, way := range slices.DeleteFunc(r.ways(), func(way string) bool { return !g.ways.MatchString(way) }) {
+			for _, seed := range g.seeds {
+				a := attempt{situation: r.situation(), Way: way, Seed: seed, Setup: g.setup(r, way, seed)}
+				if !g.again && slices.ContainsFunc(known, func(old attempt) bool { return a.replaces(old) && !old.stale }) {
+					continue
+				}
+				fmt.Fprintf(os.Stderr, "\n%v, %s, seed %d\n", a.situation, way, seed)
+				if err := g.tryRun(ctx, r, &a); missing(a.situation, err) {
+					continue situations
+				} else if err != nil {
+					return nil, fmt.Errorf("%v, %s: %w", a.situation, way, err)
+				}
+				if err := g.keep(a); err != nil {
+					return nil, err
+				}
+			}
+		}
+	}
+	return g.at(tier, g.kept, os.DirFS("."))
+}
+
+func (g *ground) identifyBuild() error {
+	g.build = 0
 	for _, program := range []string{"bin/coordinator", "bin/worker"} {
 		data, err := os.ReadFile(program)
 		if err != nil {
 			return err
 		}
-		build.Write(data)
-	}
-	for _, r := range g.Runs {
-		for _, way := range r.ways() {
-			a := attempt{situation: r.situation(), Way: way, Seed: g.seed, Setup: g.setup(r.words(way), r.Test)}
-			if way == byDefault {
-				a.Setup = checksum(a.Setup, g.setup(r.words(oldStudent), ""), build.Sum32())
-			}
-			done := slices.ContainsFunc(g.kept, func(old attempt) bool { return a.replaces(old) && old.Setup == a.Setup })
-			if done || !g.only.MatchString(a.String()) || !g.ways.MatchString(way) {
-				continue
-			}
-			fmt.Fprintf(os.Stderr, "\n%v, %s\n", a.situation, way)
-			if err := g.tryRun(ctx, r, &a, build.Sum32()); missing(a.situation, err) {
-				break
-			} else if err != nil {
-				return fmt.Errorf("%v, %s: %w", a.situation, way, err)
-			}
-			if err := g.keep(a); err != nil {
-				return err
-			}
-		}
+		g.build = crc32.Update(g.build, crc32.IEEETable, data)
 	}
 	return nil
 }
 
-// setup returns a checksum of all that decides a training but the programs, and of a test folder.
-func (g *ground) setup(words []string, test string) string {
-	cuts := [][]cut{g.Folders[test]}
-	for _, word := range words {
-		cuts = append(cuts, g.Folders[strings.TrimPrefix(word, "@")])
-	}
-	return checksum(words, test, cuts, g.minutes*float64(runtime.NumCPU()), g.seed)
-}
-
-// tryRun trains in one way, and fills in the attempt. Situations that give one build the same command share its training.
-func (g *ground) tryRun(ctx context.Context, r runSituation, a *attempt, build uint32) error {
+// tryRun trains in one way, and fills in the attempt.
+func (g *ground) tryRun(ctx context.Context, r runSituation, a *attempt) error {
 	test, err := g.folder(r.Test)
 	if err != nil {
 		return err
 	}
-	if a.Way == teachersHead {
-		return g.tryHead(ctx, r, a, test)
-	}
-	train := func(words []string) (string, training, error) {
-		folder := filepath.Join(g.work, checksum(g.setup(words, ""), build))
-		args, err := g.expand(words)
-		if err != nil {
-			return "", training{}, err
-		}
-		t, err := trainOnce(ctx, folder, g.minutes, args...)
-		return folder, t, err
-	}
 	var folder string
 	var t training
-	if a.Way != byDefault || r.First == "" {
-		folder, t, err = train(r.words(a.Way))
-	} else if folder, _, err = train(r.words(oldStudent)); err == nil {
-		folder, t, err = g.update(ctx, folder, r.words(byDefault), a.Setup)
+	switch {
+	case a.Way == teachersHead:
+		return g.tryHead(ctx, r, a, test)
+	case a.Way == inPyTorch:
+		return g.tryPyTorch(ctx, r, a, test)
+	case a.Way != byDefault || r.First == "":
+		folder, t, err = g.train(ctx, r.words(a.Way), r.minutes, a.Seed)
+	default:
+		if folder, _, err = g.train(ctx, r.words(oldStudent), r.minutes, a.Seed); err == nil {
+			folder, t, err = g.update(ctx, folder, r.words(byDefault), *a)
+		}
 	}
 	if err != nil {
 		return err
 	}
-	a.Teacher, a.Seconds, a.GB, a.Recipe = t.Init.Teacher, math.Round(t.Wall), math.Round(float64(t.Memory)/1e8)/10, t.Recipe
+	a.Teacher, a.Pixels, a.Steps, a.Weights, a.Recipe = t.Init.Teacher, t.Init.Size, t.Steps, t.WeightsSHA256[:8], t.Recipe
+	if t.Costs != nil {
+		a.MS = math.Round(10*t.Costs.Student.Milliseconds) / 10
+	}
 	return r.score(ctx, a, t, filepath.Join(folder, wire.StudentFolder), test)
+}
+
+// train runs the command of that name. Situations that give one build the same command share its training.
+func (g *ground) train(ctx context.Context, words []string, minutes float64, seed int) (folder string, t training, err error) {
+	folder = filepath.Join(g.work, checksum(g.identify(words, minutes, seed), g.build))
+	args, err := g.expand(words)
+	if err == nil {
+		t, err = runOnce(ctx, folder, slices.Concat([]string{"train", fmt.Sprint("--minutes=", minutes), seedFlag(seed)}, args), g.scripted(), g.sharedCache())
+	}
+	return folder, t, err
+}
+
+// update continues a copy of a run, so that other situations still find the run as it was.
+func (g *ground) update(ctx context.Context, first string, words []string, a attempt) (folder string, t training, err error) {
+	folder = filepath.Join(g.work, checksum(a.Setup, g.build))
+	old := folder + "-old"
+	args, err := g.expand(words)
+	if err == nil {
+		err = os.RemoveAll(old)
+	}
+	if err == nil {
+		err = os.CopyFS(old, os.DirFS(first))
+	}
+	if err == nil {
+		t, err = runOnce(ctx, folder, slices.Concat([]string{"update", seedFlag(a.Seed), old}, args), g.scripted(), g.sharedCache())
+	}
+	return folder, t, err
+}
+
+func seedFlag(seed int) string { return fmt.Sprint("--set=seed=", seed) }
+
+// scripted returns the variable that makes a run plan for the ground's speeds.
+func (g *ground) scripted() string {
+	speeds, _ := json.Marshal(g.Speeds) // They are finite numbers.
+	return plan.SpeedsVariable + "=" + string(speeds)
+}
+
+// sharedCache returns the variable that lets runs share their teachers' features. Their plans pay for these all the same.
+func (g *ground) sharedCache() string {
+	return featurecache.FolderVariable + "=" + filepath.Join(g.work, "features")
 }
 
 // tryHead fits a head to a teacher's features of the labels, and fills in the attempt.
@@ -134,7 +244,6 @@ func (g *ground) tryHead(ctx context.Context, r runSituation, a *attempt, test s
 	if err != nil {
 		return err
 	}
-	args = slices.DeleteFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "--set") }) // a head has no seed
 	model := filepath.Join(g.work, a.Setup) + "/"
 	defer os.RemoveAll(model)
 	cmd := exec.CommandContext(ctx, "bin/worker", append([]string{"fit-head", "--out", model}, args...)...)
@@ -144,23 +253,38 @@ func (g *ground) tryHead(ctx context.Context, r runSituation, a *attempt, test s
 	return r.score(ctx, a, training{}, model, test)
 }
 
-// update continues a copy of a run, so that other situations still find the run as it was.
-func (g *ground) update(ctx context.Context, first string, words []string, setup string) (folder string, t training, err error) {
-	old, folder := filepath.Join(g.work, setup+"-old"), filepath.Join(g.work, setup)
-	args, err := g.expand(words)
+// tryPyTorch fine-tunes the default's network for as many steps as fit into the minutes, and fills in the attempt.
+func (g *ground) tryPyTorch(ctx context.Context, r runSituation, a *attempt, test string) error {
+	const starting = 15 // seconds to import PyTorch and decode the images
+	peer, err := g.fineTuneIn(ctx, r, test, a.Seed, int((60*r.minutes-starting)/r.PyTorch.Step))
 	if err == nil {
-		err = os.RemoveAll(old)
+		a.Pixels, a.Steps = r.PyTorch.Size, peer.Steps
+		r.judge(a, peer.testAnswers)
 	}
-	if err == nil {
-		err = os.CopyFS(old, os.DirFS(first))
-	}
-	if err == nil {
-		t, err = runOnce(ctx, folder, slices.Concat([]string{"update", old}, args))
-	}
-	return folder, t, err
+	return err
 }
 
-// expand puts paths in place of the folders among some arguments, and adds the seed.
+// fineTuneIn lets PyTorch learn all images of a situation, from the weights that Pupil starts with.
+func (g *ground) fineTuneIn(ctx context.Context, r runSituation, test string, seed, steps int) (fineTuning, error) {
+	args, err := g.expand(r.words(inPyTorch))
+	if err == nil {
+		err = g.peers.findPython(ctx)
+	}
+	if err != nil {
+		return fineTuning{}, err
+	}
+	start, err := lookup.Open(ctx, stock.LargeStudent.Address(), weights.Options{})
+	if err != nil {
+		return fineTuning{}, err
+	}
+	p := r.PyTorch
+	return g.peers.fineTune(ctx, fineTune{
+		Train: args[0], Test: test, Weights: location.LocalPath(start.Folder.URL()),
+		Size: p.Size, Frozen: p.Frozen, Whole: p.Whole, Balanced: r.Judged != "", Rate: usualRate, Seed: seed, Steps: steps,
+	})
+}
+
+// expand puts paths in place of the folders among some arguments.
 func (g *ground) expand(words []string) (args []string, err error) {
 	for _, word := range words {
 		if name, isFolder := strings.CutPrefix(word, "@"); isFolder {
@@ -170,65 +294,5 @@ func (g *ground) expand(words []string) (args []string, err error) {
 		}
 		args = append(args, word)
 	}
-	if g.seed != 0 {
-		args = append(args, fmt.Sprint("--set=seed=", g.seed))
-	}
 	return args, nil
-}
-
-// score measures a student on the test images, and compares the result with the range that its run has printed.
-func (r runSituation) score(ctx context.Context, a *attempt, t training, model, test string) error {
-	if a.Task = t.Init.Task; a.Task != "" {
-		scored, err := scoreOn(ctx, model, test)
-		if err != nil {
-			return err
-		}
-		if a.Score, err = strconv.ParseFloat(strings.Fields(scored.Score)[0], 64); r.Span > 0 {
-			a.Score = points(1 - a.Score/r.Span)
-		} else if s := t.Score; s != nil {
-			a.checkRange(s.Value-s.Margin, s.Value+s.Margin, a.Score)
-		}
-		return err
-	}
-	marks, err := markAnswers(ctx, model, test)
-	if err != nil {
-		return err
-	}
-	figure := map[bool]float64{false: marks.accuracy(), true: marks.meanRecall()}
-	if a.Score, a.Worst = figure[r.Recall], marks.worst(); r.First != "" {
-		a.Recalls = marks.recalls()
-	}
-	if c := t.Classifier; c != nil && c.Range != nil && !c.Range.AtHome && !strings.Contains(r.Train, "--site") {
-		a.checkRange(c.Range.Low, c.Range.High, figure[c.Range.MeanRecall])
-	}
-	return nil
-}
-
-// checkRange notes a printed range of shares, and how far the points of a figure lie outside it.
-func (a *attempt) checkRange(low, high, figure float64) {
-	a.Range = []float64{math.Round(100 * max(0, low)), math.Round(100 * min(1, high))}
-	a.Missed = max(0, a.Range[0]-math.Round(figure), math.Round(figure)-a.Range[1])
-}
-
-// markAnswers has a model answer the images of a folder with a subfolder for each class.
-func markAnswers(ctx context.Context, model, test string) (tally[string], error) {
-	var messages bytes.Buffer
-	cmd := exec.CommandContext(ctx, "bin/worker", "predict", "--json", "--top=1", "--labels=none", model, test)
-	cmd.Stderr = &messages
-	out, err := cmd.Output()
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w\n%s", cmd, err, &messages)
-	}
-	marks := tally[string]{}
-	for lines := json.NewDecoder(bytes.NewReader(out)); lines.More(); {
-		var answer struct {
-			Name    string
-			Classes []struct{ Class string }
-		}
-		if err := lines.Decode(&answer); err != nil || len(answer.Classes) == 0 {
-			return nil, fmt.Errorf("%s has given no class for %q: %v", cmd, answer.Name, err)
-		}
-		marks.add(filepath.Base(filepath.Dir(answer.Name)), answer.Classes[0].Class)
-	}
-	return marks, nil
 }

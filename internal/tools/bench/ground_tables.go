@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 )
@@ -19,8 +20,8 @@ func (all attempts) heads() attempts {
 	return all.where(func(a attempt) bool { return strings.HasPrefix(a.Kind, headKind) })
 }
 
-func (all attempts) runs() attempts {
-	return all.where(func(a attempt) bool { return !strings.HasPrefix(a.Kind, headKind) })
+func (all attempts) fresh() attempts {
+	return all.where(func(a attempt) bool { return !a.stale })
 }
 
 func (all attempts) by(way string) attempts {
@@ -54,10 +55,19 @@ func (all attempts) mean(of func(attempt) float64) float64 {
 
 func (all attempts) score() float64 { return all.mean(func(a attempt) float64 { return a.Score }) }
 
-// rival returns the attempts of the best simpler way in a row, or nil if it has none.
+// newest returns the attempts of one way that are not stale, or all if there are no others.
+func (all attempts) newest() attempts {
+	if len(all.fresh()) > 0 {
+		return all.fresh()
+	}
+	return all
+}
+
+// rival returns the attempts of the best simpler way in a row, or nil if it has none. A default that is not stale is compared with no way that is.
 func (all attempts) rival() attempts {
+	stale := all.by(byDefault).newest()[0].stale
 	simpler := all.where(func(a attempt) bool {
-		return !slices.Contains([]string{byDefault, withTIM, laggingPrior, uniformPrior, withJoint}, a.Way)
+		return a.stale == stale && !slices.Contains([]string{byDefault, withTIM, laggingPrior, uniformPrior, withJoint}, a.Way)
 	})
 	if len(simpler) == 0 {
 		return nil
@@ -65,51 +75,69 @@ func (all attempts) rival() attempts {
 	return slices.MaxFunc(simpler.split(func(a attempt) string { return a.Way }), func(a, b attempts) int { return cmp.Compare(a.score(), b.score()) })
 }
 
-// regret is by how many points the default of a row is behind its rival. Being ahead makes up for nothing.
-func (all attempts) regret() float64 { return max(0, all.rival().score()-all.by(byDefault).score()) }
+// lead is by how many points the default of a row is ahead of its rival.
+func (all attempts) lead() difference { return all.by(byDefault).newest().minus(all.rival()) }
 
-// regrets sums up the rows that have a rival, separately for those that were kept apart.
+// regret is by how many points it is behind. Being ahead makes up for nothing.
+func (all attempts) regret() float64 { return max(0, -mean(all.lead())) }
+
+// regrets sums up the rows that have a rival and are not stale, separately for those that were kept apart.
 func (all attempts) regrets() string {
-	rows := [][]string{{"situations", "number", "mean regret", "over 2 points", "highest regret"}}
+	rows := [][]string{{"situations", "number", "mean regret", "over 2 points", "highest regret", "seeds' deviation"}}
 	for _, apart := range []bool{false, true} {
-		rivalled := slices.DeleteFunc(all.rows(), func(row attempts) bool { return row[0].Apart != apart || row.rival() == nil })
+		rivalled := slices.DeleteFunc(all.fresh().rows(), func(row attempts) bool { return row[0].Apart != apart || len(row.lead()) == 0 })
 		if len(rivalled) == 0 {
 			continue
 		}
-		var regrets []float64
+		var regrets, variances []float64
 		over := 0
 		for _, row := range rivalled {
 			if regrets = append(regrets, row.regret()); row.regret() > 2 {
 				over++
 			}
+			if own := row.by(byDefault); len(own) > 1 {
+				variances = append(variances, own.variance())
+			}
 		}
-		worst := rivalled[slices.Index(regrets, slices.Max(regrets))]
+		worst, deviation := rivalled[slices.Index(regrets, slices.Max(regrets))], ""
+		if variances != nil {
+			deviation = tenths(math.Sqrt(mean(variances)))
+		}
 		rows = append(rows, []string{
 			map[bool]string{false: "used for tuning", true: "kept apart"}[apart], fmt.Sprint(len(regrets)), fmt.Sprintf("%.2f", mean(regrets)), fmt.Sprint(over),
-			fmt.Sprintf("%.1f (%v)", worst.regret(), worst[0].situation),
+			fmt.Sprintf("%.1f (%v)", worst.regret(), worst[0].situation), deviation,
 		})
 	}
 	return table(rows)
 }
 
-// ranges says how often the ranges that the default has printed have held.
+// ranges says how often the ranges that today's default has printed have held.
 func (all attempts) ranges() string {
-	printed := all.by(byDefault).where(func(a attempt) bool { return a.Range != nil })
-	held := printed.where(func(a attempt) bool { return a.Missed == 0 })
-	worst := slices.MaxFunc(printed, func(a, b attempt) int { return cmp.Compare(a.Missed, b.Missed) })
+	printed := all.fresh().by(byDefault).where(func(a attempt) bool { return a.Range != nil })
+	if len(printed) == 0 {
+		return ""
+	}
+	held, miss := printed.where(func(a attempt) bool { return a.Missed == 0 }), ""
+	if worst := slices.MaxFunc(printed, func(a, b attempt) int { return cmp.Compare(a.Missed, b.Missed) }); worst.Missed > 0 {
+		miss = fmt.Sprintf("%g (%v)", worst.Missed, worst.situation)
+	}
 	return table([][]string{{"printed ranges", "held", "mean width", "worst miss"}, {
-		fmt.Sprint(len(printed)), fmt.Sprint(len(held)), fmt.Sprintf("%.0f", printed.mean(func(a attempt) float64 { return a.Range[1] - a.Range[0] })),
-		fmt.Sprintf("%g (%v)", worst.Missed, worst.situation),
+		fmt.Sprint(len(printed)), fmt.Sprint(len(held)), fmt.Sprintf("%.0f", printed.mean(func(a attempt) float64 { return a.Range[1] - a.Range[0] })), miss,
 	}})
+}
+
+// runTables are all tables of a tier of runs.
+func (all attempts) runTables() string {
+	return strings.Join(slices.DeleteFunc([]string{all.runTable(), all.regrets(), all.ranges()}, func(text string) bool { return text == "" }), "\n")
 }
 
 // runTable has a row for each situation, with those that were kept apart at the end.
 func (all attempts) runTable() string {
-	rows := [][]string{{"situation", "teacher", "score", "worst class", "printed range", "best simpler way", "regret"}}
+	rows := [][]string{{"situation", "teacher", "ms", "score", "its seeds", "worst class", "printed range", "best simpler way", "lead", "lead over PyTorch"}}
 	for _, apart := range []bool{false, true} {
 		for i, row := range all.where(func(a attempt) bool { return a.Apart == apart }).rows() {
 			if i == 0 && apart {
-				rows = append(rows, []string{"**kept apart**", "", "", "", "", "", ""})
+				rows = append(rows, append([]string{"**kept apart**"}, make([]string, len(rows[0])-1)...))
 			}
 			rows = append(rows, row.cells())
 		}
@@ -118,29 +146,48 @@ func (all attempts) runTable() string {
 }
 
 func (all attempts) cells() []string {
-	own := all.by(byDefault)
-	cells := []string{own[0].String(), teacherName(own[0].Teacher), tenths(own.score()), "", "", "", ""}
-	if len(own) > 1 {
-		cells[2] += fmt.Sprintf(" (%d seeds)", len(own))
+	own := all.by(byDefault).newest()
+	score, seeds, worst, printed, rival := tenths(own.score()), "", "", "", ""
+	if own[0].stale {
+		score += earlier
 	}
-	if own[0].Recipe == outdated {
-		cells[2] += earlier
+	if scores := own.scores(); len(own) > 1 {
+		seeds = tenths(slices.Min(scores)) + " to " + tenths(slices.Max(scores))
 	}
 	if own[0].Task == "" {
-		cells[3] = fmt.Sprintf("%.0f", own.mean(func(a attempt) float64 { return a.Worst }))
+		worst = fmt.Sprintf("%.0f", own.mean(func(a attempt) float64 { return a.Worst }))
 	}
-	if lost := all.lost(); lost > 0 {
-		cells[3] += fmt.Sprintf("; an old one loses %.0f", lost)
+	if lost := all.lost(); lost >= 0.5 {
+		worst += fmt.Sprintf("; an old one loses %.0f", lost)
 	}
-	if r := own[0].Range; r != nil {
-		if cells[4] = fmt.Sprintf("%g to %g", r[0], r[1]); own[0].Missed > 0 {
-			cells[4] += fmt.Sprintf(", **missed by %g**", own[0].Missed)
+	if a := slices.MaxFunc(own, func(a, b attempt) int { return cmp.Compare(a.Missed, b.Missed) }); a.Range != nil {
+		if printed = fmt.Sprintf("%g to %g", a.Range[0], a.Range[1]); a.Missed > 0 {
+			printed += fmt.Sprintf(", **missed by %g**", a.Missed)
 		}
 	}
-	if rival := all.rival(); rival != nil {
-		cells[5], cells[6] = tenths(rival.score())+", "+rival[0].Way, tenths(all.regret())
+	if best := all.rival(); best != nil {
+		rival = tenths(best.score()) + ", " + best[0].Way
 	}
-	return cells
+	return []string{
+		own[0].String(), teacherName(own[0].Teacher), figure("%.0f", own[0].MS), score, seeds, worst, printed, rival, all.lead().String(),
+		own.fresh().minus(all.by(inPyTorch).fresh()).String(),
+	}
+}
+
+// gains compares the attempts of a trial with the recorded ones. The last row has the mean of the situations, whose margin is much the narrowest.
+func (all attempts) gains(recorded attempts) string {
+	rows := [][]string{{"situation", "recorded", "trial", "gain"}}
+	var gains []difference
+	for _, row := range all.rows() {
+		old := recorded.where(func(a attempt) bool { return a.situation == row[0].situation })
+		if gain := row.minus(old); len(gain) > 0 {
+			gains, rows = append(gains, gain), append(rows, []string{row[0].String(), tenths(old.score()), tenths(row.score()), gain.String()})
+		}
+	}
+	if gains == nil {
+		return "No situation of the trial has a recorded default with its seeds; measure that first.\n"
+	}
+	return table(append(rows, []string{"**mean**", "", "", describe(gains...)}))
 }
 
 // lost is the most points by which an update leaves a class under both the old student and every other way.

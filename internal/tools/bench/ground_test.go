@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,19 +15,73 @@ import (
 	"pupil/internal/tools/testfile"
 )
 
-func TestAThirdOfTheGroundIsKeptApart(t *testing.T) {
-	s, err := readSituations()
+func must[T any](value T, err error) T {
 	if err != nil {
-		t.Fatal(err)
+		panic(err)
 	}
-	apart, names := 0, map[string]bool{}
-	for _, r := range s.Runs {
-		if names[r.situation().String()] = true; r.Apart {
-			apart++
+	return value
+}
+
+func TestAThirdOfEachTierIsKeptApart(t *testing.T) {
+	s, names := must(readSituations()), map[string]bool{}
+	for _, tier := range [][]runSituation{s.Short, s.Long} {
+		apart := 0
+		for _, r := range tier {
+			if names[r.situation().String()] = true; r.Apart {
+				apart++
+			}
+		}
+		if 3*apart < len(tier) {
+			t.Errorf("%d of %d situations are kept apart", apart, len(tier))
 		}
 	}
-	if 3*apart < len(s.Runs) || len(names) != len(s.Runs) {
-		t.Errorf("%d situations have %d names, and %d are kept apart", len(s.Runs), len(names), apart)
+	if len(names) != len(s.runs()) {
+		t.Errorf("%d situations have %d names", len(s.runs()), len(names))
+	}
+}
+
+func TestWhatMakesARunStale(t *testing.T) {
+	tree := os.DirFS("../../..")
+	recipe := must(fingerprint(tree, "classes"))
+	for name, c := range map[string]struct {
+		change func(*situations, *attempt)
+		stale  bool
+	}{
+		"nothing":         {func(*situations, *attempt) {}, false},
+		"another cut":     {func(s *situations, _ *attempt) { s.Folders["waste"][0].Each++ }, false},
+		"the recipe":      {func(_ *situations, a *attempt) { a.Recipe = "another" }, true},
+		"the speeds":      {func(s *situations, _ *attempt) { s.Speeds.Convolution *= 2 }, true},
+		"its images":      {func(s *situations, _ *attempt) { s.Folders["cats"][0].Each++ }, true},
+		"its test images": {func(s *situations, _ *attempt) { s.Folders["cats-test"][1].Each++ }, true},
+	} {
+		for _, way := range []string{byDefault, "no teacher"} {
+			s := must(readSituations())
+			a := attempt{situation: s.Short[0].situation(), Way: way, Seed: 2, Setup: s.setup(s.Short[0], way, 2), Recipe: recipe}
+			if c.change(&s, &a); must(s.at(s.Short, attempts{a}, tree))[0].stale != c.stale {
+				t.Errorf("%s, after a change of %s: stale should be %t", way, name, c.stale)
+			}
+		}
+	}
+}
+
+// TestMarginsHold draws situations whose seeds differ by unequal amounts, around a known gain.
+func TestMarginsHold(t *testing.T) {
+	const draws, gain = 2000, 0.5
+	r := rand.New(rand.NewPCG(1, 2))
+	for _, deviations := range [][]float64{{1}, {0.5, 1, 1, 2}} {
+		held := 0
+		for range draws {
+			var all []difference
+			for _, deviation := range deviations {
+				all = append(all, difference{gain + deviation*r.NormFloat64(), gain + deviation*r.NormFloat64(), gain + deviation*r.NormFloat64()})
+			}
+			if value, margin := estimate(all); math.Abs(value-gain) <= margin {
+				held++
+			}
+		}
+		if share := float64(held) / draws; share < 0.93 || share > 0.98 {
+			t.Errorf("with deviations of %v, the margin holds in %.1f%% of the draws", deviations, 100*share)
+		}
 	}
 }
 
@@ -64,26 +120,49 @@ func TestCuts(t *testing.T) {
 }
 
 func TestTheRowsOfTheGround(t *testing.T) {
-	cats, update := situation{"all labels", "cats", false}, situation{"update", "a new class", true}
+	cats, update, old := situation{"all labels", "cats", false}, situation{"update", "a new class", true}, situation{"all labels", "waste", false}
 	all := attempts{
-		{situation: update, Way: byDefault, Score: 80, Worst: 60, Recalls: map[string]float64{"old": 60, "new": 100}, Teacher: "dinov2"},
-		{situation: update, Way: oldStudent, Score: 45, Recalls: map[string]float64{"old": 90, "new": 0}},
-		{situation: update, Way: "fresh run", Score: 83, Recalls: map[string]float64{"old": 70, "new": 96}},
-		{situation: cats, Way: byDefault, Score: 90, Worst: 70, Range: []float64{92, 99}, Missed: 2},
-		{situation: cats, Way: byDefault, Seed: 1, Score: 92, Worst: 80},
-		{situation: cats, Way: "no teacher", Score: 89},
+		{situation: update, Way: byDefault, Seed: 1, Score: 80, Worst: 60, Recalls: map[string]float64{"old": 60, "new": 100}, Teacher: "dinov2"},
+		{situation: update, Way: oldStudent, Seed: 1, Score: 45, Recalls: map[string]float64{"old": 90, "new": 0}},
+		{situation: update, Way: "fresh run", Seed: 1, Score: 83, Recalls: map[string]float64{"old": 70, "new": 96}},
+		{situation: cats, Way: byDefault, Seed: 1, Score: 90, Worst: 70, MS: 7, Range: []float64{88, 99}},
+		{situation: cats, Way: byDefault, Seed: 2, Score: 92, Worst: 80, Range: []float64{94, 99}, Missed: 2},
+		{situation: cats, Way: "no teacher", Seed: 2, Score: 90.9},
+		{situation: cats, Way: "no teacher", Seed: 1, Score: 89.1},
+		{situation: cats, Way: inPyTorch, Seed: 1, Score: 88},
+		{situation: cats, Way: "SigLIP", Seed: 1, Score: 99, stale: true},
+		{situation: old, Way: byDefault, Seed: 1, Score: 70, stale: true},
+		{situation: old, Way: "no teacher", Seed: 1, Score: 79, stale: true},
 		{Kind: "only a way", Way: "no teacher", Score: 50},
 	}
-	got := all.runTable() + all.regrets()
+	got := all.runTables() + all.by("no teacher").renamed().gains(all.by(byDefault).fresh())
 	for _, want := range []string{
-		"| all labels: cats | none | 91.0 (2 seeds) | 75 | 92 to 99, **missed by 2** | 89.0, no teacher | 0.0 |\n| **kept apart** |",
-		"| update: a new class | DINOv2 | 80.0 | 60; an old one loses 10 | | 83.0, fresh run | 3.0 |\n| situations",
-		"| used for tuning | 1 | 0.00 | 0 |",
-		"| kept apart | 1 | 3.00 | 1 | 3.0 (update: a new class) |",
+		"| all labels: cats | none | 7 | 91.0 | 90.0 to 92.0 | 75 | 94 to 99, **missed by 2** | 90.0, no teacher | +1.0 ± 1.3 | +2.0 |",
+		"| all labels: waste | none | | 70.0† | | 0 | | 79.0, no teacher | -9.0 | |\n| **kept apart** |",
+		"| update: a new class | DINOv2 | | 80.0 | | 60; an old one loses 10 | | 83.0, fresh run | -3.0 | |",
+		"| used for tuning | 1 | 0.00 | 0 | 0.0 (all labels: cats) | 1.4 |",
+		"| kept apart | 1 | 3.00 | 1 | 3.0 (update: a new class) | |",
+		"| 2 | 1 | 8 | 2 (all labels: cats) |",
+		"| all labels: cats | 91.0 | 90.0 | -1.0 ± 1.3 |\n| **mean** | | | -1.0 ± 1.3 |",
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is not in\n%s", want, got)
 		}
+	}
+}
+
+// renamed passes some attempts off as those of a trial's default.
+func (all attempts) renamed() attempts {
+	for i := range all {
+		all[i].Way = byDefault
+	}
+	return all
+}
+
+func TestAUCOfAnswers(t *testing.T) {
+	answers := testAnswers{[]string{"bad", "good"}, []int{0, 0, 1, 1}, [][]float64{{0.9, 0.1}, {0.3, 0.7}, {0.4, 0.6}, {0, 1}}}
+	if answers.auc() != 75 || answers.marks().accuracy() != 75 {
+		t.Errorf("the AUC is %v, and the accuracy %v", answers.auc(), answers.marks().accuracy())
 	}
 }
 

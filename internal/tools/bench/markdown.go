@@ -13,9 +13,6 @@ const (
 	earlierNote = earlier + " Measured with an earlier recipe. Today's `train` chooses other settings, and may score differently."
 )
 
-// outdated takes the place of an attempt's Recipe if that is not today's.
-const outdated = "outdated"
-
 // header starts a table.
 func header(columns ...string) {
 	fmt.Printf("\n| %s |\n%s|\n", strings.Join(columns, " | "), strings.Repeat("| --- ", len(columns)))
@@ -23,6 +20,9 @@ func header(columns ...string) {
 
 // table writes Markdown, without the columns that have nothing but their heading. A note follows if any score is marked.
 func table(rows [][]string) (text string) {
+	if len(rows) == 1 {
+		return ""
+	}
 	for i := range slices.Backward(rows[0]) {
 		if !slices.ContainsFunc(rows[1:], func(row []string) bool { return row[i] != "" }) {
 			for k := range rows {
@@ -40,6 +40,14 @@ func table(rows [][]string) (text string) {
 }
 
 func tenths(v float64) string { return fmt.Sprintf("%.1f", v) }
+
+// figure leaves out a 0, which was not measured.
+func figure(format string, v float64) string {
+	if v == 0 {
+		return ""
+	}
+	return fmt.Sprintf(format, v)
+}
 
 func percent(share *float64) string {
 	if share == nil {

@@ -41,8 +41,9 @@ func TestPages(t *testing.T) {
 	page("docs/results.md", "best", shown.models())
 	page("README.md", "results", results(all).headlines(t))
 
-	ground := groundResults(t, root)
-	page("docs/results.md", "ground", ground.runs().runTable()+"\n"+ground.runs().regrets()+"\n"+ground.runs().ranges())
+	ground, listed := attempts(must(readLines[attempt](root+groundFile))), must(readSituations())
+	page("docs/results.md", "short", must(listed.at(listed.Short, ground, os.DirFS(root))).runTables())
+	page("docs/results.md", "long", must(listed.at(listed.Long, ground, os.DirFS(root))).runTables())
 	page("docs/defaults.md", "heads", ground.heads().regrets())
 	page("docs/defaults.md", "terms", ground.heads().headTable())
 
@@ -69,32 +70,6 @@ func marked(t *testing.T, tree fs.FS, all results) results {
 		}
 	}
 	return all
-}
-
-// groundResults returns the ground's attempts in the order of ground.yaml, and marks those from another recipe than that of the tree.
-func groundResults(t *testing.T, root string) attempts {
-	all, err := readLines[attempt](root + groundFile)
-	if err != nil {
-		t.Fatal(err)
-	}
-	today := []string{""}
-	for task := range recordedPlans {
-		recipe, err := fingerprint(os.DirFS(root), task)
-		if err != nil {
-			t.Fatal(err)
-		}
-		today = append(today, recipe)
-	}
-	for i, a := range all {
-		if !slices.Contains(today, a.Recipe) {
-			all[i].Recipe = outdated
-		}
-	}
-	listed, err := readSituations()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return listed.sort(all)
 }
 
 func TestEarlierRecipesAreMarked(t *testing.T) {
@@ -188,14 +163,6 @@ func (all results) models() string {
 		rows = append(rows, append(row, r.Model, r.Score, figure("%.0f", r.MS), figure("%.0f%%", 100*r.Share)))
 	}
 	return table(rows)
-}
-
-// figure leaves out a 0, which was not measured.
-func figure(format string, v float64) string {
-	if v == 0 {
-		return ""
-	}
-	return fmt.Sprintf(format, v)
 }
 
 func (all results) headlines(t *testing.T) string {

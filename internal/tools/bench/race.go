@@ -6,11 +6,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	"pupil/internal/base/system"
 	"pupil/internal/cli/config"
 	"pupil/internal/job/wire"
 )
@@ -24,9 +22,6 @@ type race struct {
 	work          string
 }
 
-// fineTuning is the answer of peers/finetune.py.
-type fineTuning struct{ Accuracy, Epochs, Wall, CPU float64 }
-
 func raceCommand() *cobra.Command {
 	b := race{keepMemory: true}
 	cmd := forEach("race FOLDER...", "Compare coordinator train with a PyTorch fine-tune that has three times as long (resumable)", b.measure)
@@ -34,7 +29,7 @@ func raceCommand() *cobra.Command {
 	f := cmd.Flags()
 	f.Float64Var(&b.minutes, "minutes", 5, "PyTorch's time, without its evaluation")
 	f.StringSliceVar(&b.modes, "modes", []string{"eager", "compiled"}, "how PyTorch runs; each mode gets the whole time")
-	f.Float64Var(&b.rate, "rate", 5e-4, "PyTorch's peak learning rate; its classifier gets ten times as much")
+	f.Float64Var(&b.rate, "rate", usualRate, "PyTorch's peak learning rate; its classifier gets ten times as much")
 	f.IntVar(&b.freeze, "freeze", 3, "stages that PyTorch freezes")
 	f.IntVar(&b.size, "size", 0, "PyTorch's input size in pixels (default: the one that Pupil chose)")
 	f.StringVar(&b.work, "work", "runs/race", "folder for the trainings")
@@ -67,31 +62,15 @@ func (b *race) measure(ctx context.Context, images string) error {
 	for _, mode := range b.modes {
 		file := fmt.Sprintf("%s-%gmin-%s-%d-%d-%g.json", mode, b.minutes, t.Init.Architecture, size, b.freeze, b.rate)
 		peer, err := remember(filepath.Join(b.work, name, file), func() (fineTuning, error) {
-			return b.fineTune(ctx, images, filepath.Join(folder, wire.InitFolder), size, mode)
+			return b.fineTune(ctx, fineTune{
+				Train: filepath.Join(images, "train"), Test: filepath.Join(images, "test"), Weights: filepath.Join(folder, wire.InitFolder),
+				Size: size, Frozen: b.freeze, Rate: b.rate, Compiled: mode == "compiled", Seed: 1, Seconds: 60 * b.minutes,
+			})
 		})
 		if err != nil {
 			return err
 		}
-		fmt.Printf(row, name, "PyTorch, "+mode, percent(&peer.Accuracy), t.Init.Architecture, size, peer.Epochs, peer.Wall, peer.CPU)
+		fmt.Printf(row, name, "PyTorch, "+mode, tenths(peer.marks().accuracy()), t.Init.Architecture, size, peer.Epochs, peer.Wall, peer.CPU)
 	}
 	return nil
-}
-
-func (b *race) fineTune(ctx context.Context, images, weights string, size int, mode string) (result fineTuning, err error) {
-	cache, err := os.MkdirTemp("", "pupil-bench-")
-	if err != nil {
-		return result, err
-	}
-	defer os.RemoveAll(cache)
-	began := float64(time.Now().UnixMilli()) / 1000
-	p, err := b.start(ctx, b.script("finetune.py"), system.Cores(), "TORCHINDUCTOR_CACHE_DIR="+cache)
-	if err != nil {
-		return result, err
-	}
-	defer p.close()
-	err = p.call("run", object{
-		"images": images, "weights": weights, "size": size, "frozen": b.freeze, "rate": b.rate, "compiled": mode == "compiled",
-		"began": began, "seconds": 60 * b.minutes,
-	}, &result)
-	return result, err
 }

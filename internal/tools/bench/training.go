@@ -37,9 +37,9 @@ func trainOnce(ctx context.Context, folder string, minutes float64, args ...stri
 	return runOnce(ctx, folder, slices.Concat([]string{"train", fmt.Sprint("--minutes=", minutes)}, args))
 }
 
-// runOnce runs a command of the coordinator that trains into a folder, with an empty feature cache, unless FOLDER.json has the result. An interrupted
-// training starts again, so that its time is whole.
-func runOnce(ctx context.Context, folder string, args []string) (training, error) {
+// runOnce runs a command of the coordinator that trains into a folder, unless FOLDER.json has the result. An interrupted training starts again, so that
+// its time is whole. Its feature cache is empty, unless the variables that are added to its environment name one.
+func runOnce(ctx context.Context, folder string, args []string, environment ...string) (training, error) {
 	return remember(folder+".json", func() (t training, err error) {
 		if err := os.RemoveAll(folder); err != nil {
 			return t, err
@@ -52,7 +52,7 @@ func runOnce(ctx context.Context, folder string, args []string) (training, error
 			return t, err
 		}
 		defer os.RemoveAll(cache)
-		cmd.Env = append(os.Environ(), featurecache.FolderVariable+"="+cache)
+		cmd.Env = slices.Concat(os.Environ(), []string{featurecache.FolderVariable + "=" + cache}, environment)
 		if err := t.watch(cmd); err != nil {
 			return t, fmt.Errorf("%s: %w", cmd, err)
 		}

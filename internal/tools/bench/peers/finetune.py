@@ -1,10 +1,12 @@
-"""Fine-tunes a timm network on a folder of images until a deadline. See race.go.
+"""Fine-tunes a timm network on a folder of images until a deadline, or for some steps. See finetune.go.
 
 The images are decoded once and augmented as bytes. The network runs channels last in float32, with frozen early stages and norms, fused AdamW, label
-smoothing, and a cosine schedule that follows the clock, so that no second of the budget is left over.
+smoothing, and a cosine schedule that follows the clock, so that no second of the budget is left over. A run of so many steps does not look at the clock.
 """
+import itertools
 import json
 import math
+import statistics
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -42,15 +44,32 @@ def schedule(done):
     return (1 + math.cos(math.pi * (done - WARMUP) / (1 - WARMUP))) / 2
 
 
+def timer(deadline):
+    """Returns a function that gives the share of the time that has passed since its first call, which follows the compilation."""
+    first = None
+
+    def progress(_step):
+        nonlocal first
+        now = time.time()
+        first = first or now
+        return (now - first) / (deadline - first) if now < deadline else 1
+
+    return progress
+
+
 class FineTuning(harness.Peer):
-    def run(self, images, weights, size, frozen, rate, compiled, began, seconds):
-        torch.manual_seed(1)
-        training, labels, classes = read(Path(images, "train"), size * 4 // 3)
+    def run(self, train, test, weights, size, frozen, whole, balanced, rate, compiled, seed, began, seconds, steps):
+        torch.manual_seed(seed)
+        training, labels, classes = read(train, (size, size) if whole else size * 4 // 3)
         self.load(Path(weights), len(classes), frozen)
-        steps = self.train(training, labels, size, rate, compiled, began + seconds)
-        result = {"epochs": steps * BATCH / len(training), "wall": time.time() - began, "cpu": time.process_time()}
-        test, labels, _ = read(Path(images, "test"), size * 8 // 7, classes)
-        return result | {"accuracy": self.accuracy(test, labels, size)}
+        self.prior = labels.bincount().log() if balanced else 0
+        crop = v2.Identity() if whole else v2.RandomResizedCrop(size, scale=(0.5, 1))
+        view = v2.Compose([crop, v2.RandomHorizontalFlip()])
+        ends = self.train(training, labels, view, rate, compiled, (lambda step: step / steps) if steps else timer(began + seconds))
+        result = {"steps": len(ends), "step": statistics.median(b - a for a, b in itertools.pairwise(ends))}
+        result |= {"epochs": len(ends) * BATCH / len(training), "wall": time.time() - began, "cpu": time.process_time()}
+        images, labels, _ = read(test, (size, size) if whole else size * 8 // 7, classes)
+        return result | {"classes": classes, "labels": labels.tolist(), "probabilities": self.answer(images, size).tolist()}
 
     def load(self, folder, classes, frozen):
         config = json.loads((folder / "config.json").read_text())
@@ -64,30 +83,27 @@ class FineTuning(harness.Peer):
         batch = torch.stack([view(images[i]) for i in numbers])
         return batch.to(torch.float32, memory_format=torch.channels_last).sub_(self.mean).div_(self.std)
 
-    def train(self, images, labels, size, rate, compiled, deadline):
-        """Returns the number of steps that fitted in."""
-        view = v2.Compose([v2.RandomResizedCrop(size, scale=(0.5, 1)), v2.RandomHorizontalFlip()])
+    def train(self, images, labels, view, rate, compiled, progress):
+        """Trains until progress, a function of the step, reaches 1. Returns when each step has ended."""
         head = list(self.model.get_classifier().parameters())
         body = [p for p in self.model.parameters() if p.requires_grad and p not in set(head)]
         optimizer = torch.optim.AdamW([{"params": body, "peak": rate}, {"params": head, "peak": 10 * rate}], weight_decay=0.05, fused=True)
         forward = torch.compile(self.model) if compiled else self.model
-        for step, numbers in enumerate(batches(len(images))):
-            logits = forward(self.stack(images, numbers, view))
+        ends = []
+        for numbers in batches(len(images)):
+            logits = forward(self.stack(images, numbers, view)) + self.prior
             torch.nn.functional.cross_entropy(logits, labels[numbers], label_smoothing=0.1).backward()
-            now = time.time()
-            if now >= deadline:
-                return step
-            if step == 0:
-                first = now  # the schedule starts once the step is compiled
+            if (done := progress(len(ends))) >= 1:
+                return ends
             for group in optimizer.param_groups:
-                group["lr"] = group["peak"] * schedule((now - first) / (deadline - first))
+                group["lr"] = group["peak"] * schedule(done)
             optimizer.step()
             optimizer.zero_grad()
+            ends.append(time.time())
 
     @torch.inference_mode()
-    def accuracy(self, images, labels, size):
-        guesses = [self.model(self.stack(images, numbers, v2.CenterCrop(size))).argmax(1) for numbers in torch.arange(len(images)).split(BATCH)]
-        return (torch.cat(guesses) == labels).float().mean().item()
+    def answer(self, images, size):
+        return torch.cat([self.model(self.stack(images, numbers, v2.CenterCrop(size))).softmax(1) for numbers in torch.arange(len(images)).split(BATCH)])
 
 
 if __name__ == "__main__":

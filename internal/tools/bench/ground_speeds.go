@@ -1,0 +1,77 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"pupil/internal/base/system"
+)
+
+// checkSpeeds finds out whether the plans for the ground's speeds take their minutes. Another machine is faster or slower at everything, so the check is
+// that all kinds of work are off by the same factor.
+func (g *ground) checkSpeeds(ctx context.Context) error {
+	const tolerance = 1.25
+	if system.Cores() != g.Speeds.Cores {
+		return fmt.Errorf("the speeds are those of %d cores, and this process has %d; confine it with taskset", g.Speeds.Cores, system.Cores())
+	}
+	var names []string
+	var factors []float64
+	for _, r := range g.chosen(g.runs()) {
+		if !r.Timed {
+			continue
+		}
+		time := g.timeDefault
+		if r.PyTorch.Step > 0 {
+			time = g.timePyTorch
+		}
+		factor, err := time(ctx, r)
+		if missing(r.situation(), err) {
+			continue
+		} else if err != nil {
+			return fmt.Errorf("%v: %w", r.situation(), err)
+		}
+		names, factors = append(names, r.situation().String()), append(factors, factor)
+	}
+	if len(factors) == 0 {
+		return errors.New("no situation that is timed could be tried")
+	}
+	header("situation", "time taken, over that of the speeds")
+	for i, name := range names {
+		fmt.Printf("| %s | %.2f |\n", name, factors[i])
+	}
+	if slices.ContainsFunc(factors, func(f float64) bool { return math.Abs(math.Log(f/median(factors))) > math.Log(tolerance) }) {
+		return errors.New("the speeds in ground.yaml no longer suit the programs; correct them, which makes every run stale")
+	}
+	return nil
+}
+
+// timeDefault returns the share of its minutes that a situation's default takes, with an empty feature cache.
+func (g *ground) timeDefault(ctx context.Context, r runSituation) (float64, error) {
+	args, err := g.expand(r.words(byDefault))
+	if err != nil {
+		return 0, err
+	}
+	work, err := os.MkdirTemp(g.work, "speeds-")
+	if err != nil {
+		return 0, err
+	}
+	defer os.RemoveAll(work)
+	t, err := runOnce(ctx, filepath.Join(work, "run"), slices.Concat([]string{"train", fmt.Sprint("--minutes=", r.minutes)}, args), g.scripted())
+	return t.Wall / (60 * r.minutes), err
+}
+
+// timePyTorch returns the seconds of PyTorch's step over those that a situation gives it.
+func (g *ground) timePyTorch(ctx context.Context, r runSituation) (float64, error) {
+	const seconds = 20
+	test, err := g.folder(r.Test)
+	if err != nil {
+		return 0, err
+	}
+	peer, err := g.fineTuneIn(ctx, r, test, 1, int(seconds/r.PyTorch.Step))
+	return peer.Step / r.PyTorch.Step, err
+}
