@@ -118,6 +118,8 @@ func printMeasure(w io.Writer, r *plan.Result) {
 		fmt.Fprint(w, "; none are held out, so accuracy will not be measured")
 	case r.Look != nil && r.Unlabelled == r.Train:
 		fmt.Fprint(w, "\naccuracy cannot be measured without labels, and agreement with the teacher is not accuracy; to measure it, label 50 random images")
+	case r.OnlyExamples:
+		fmt.Fprint(w, "\naccuracy cannot be measured while only some classes have labels; to measure it, label 50 random images")
 	case r.Assisted:
 		fmt.Fprint(w, "; none are held out, and accepted guesses cannot measure a student, so use the studio's test set")
 	case r.Look != nil:

@@ -165,6 +165,8 @@ type Result struct {
 	Caught     string     `json:"caught,omitempty"`     // path of the SheetFile of a detector
 	Trials     []Trial    `json:"trials,omitempty"`     // of the teachers that were candidates
 
+	OnlyExamples bool `json:"only_examples,omitempty"` // Some classes have labels, and the others only their names.
+
 	Sites   []Site `json:"sites,omitempty"`
 	ToLabel string `json:"to_label,omitempty"` // path of the LabelFile, if the teacher does not label some images
 

@@ -159,6 +159,7 @@ func (d draft) requirements() recipe.Requirements {
 	w.Head, w.Expert, w.Weak, w.Distils, w.Detects = t.head, t.expert, t.weak, t.distils, t.detects
 	w.Prompt, w.Descriptions, w.Other, w.Calibrate, w.Kept, w.Unmapped = t.prompt, t.descriptions, t.other, t.calibrate, t.known, w.Unmapped || t.unmapped
 	w.Labelled, w.Unlabelled, w.Reserved, w.TeacherSeconds, w.OwnHead = t.labelled, t.unlabelled, t.after, t.viewSeconds, t.ownHead
+	w.OnlyExamples = d.onlyExamples()
 	if u := d.survey.update; u != nil {
 		w.Previous = u.previous(t.inherited)
 		if u.length > 0 && d.survey.newAtSites() > 0 { // however soon the first run was done at home

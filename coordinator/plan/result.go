@@ -96,7 +96,7 @@ func (p planner) result(d draft, timed timing, spec *job.Spec) *Result {
 		Train:   s.train.images, HeldOut: s.test.images, HeldOutUnlabelled: s.spare.images, Unlabelled: s.unlabelled, Classes: s.classes, Refit: spec.Dataset.Refit,
 		Validation: s.validation.images, Look: t.look, Trials: t.trials, Omitted: t.omitted, Advice: t.advice, InSeries: d.leaks.InSeries, Leaked: d.leaks.Leaked, Copies: d.leaks.Copies,
 		Matters: d.views.Matters & intent.Kept(spec), Summary: timed.summary, MaxWorkers: timed.maxWorkers, Sooner: timed.sooner, Forecasts: timed.forecasts,
-		Measured: p.executor.speed().measured, Sites: s.sites,
+		Measured: p.executor.speed().measured, Sites: s.sites, OnlyExamples: d.onlyExamples(),
 	}
 	if len(d.survey.toLabel) > 0 {
 		r.ToLabel = filepath.Join(p.Folder, LabelFile)

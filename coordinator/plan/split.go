@@ -218,7 +218,7 @@ func holdOut(ctx context.Context, d draft) (c selection, err error) {
 	s := d.survey
 	c = selection{train: new(*s.labelled), held: &dataset.Source{}, learned: s.unlabelled}
 	switch {
-	case s.holdOut < 0:
+	case s.holdOut < 0, s.holdOut == 0 && len(s.recalls) == 0 && d.onlyExamples():
 	case s.autoSplit && (s.holdOut > 0 || !labelsAreScarce(d)):
 		c.train, c.held = c.train.HoldOut(s.inspection, cmp.Or(s.holdOut, max(partition.Share(c.train), shareForRecalls(c.train, s.recalls))))
 		c.holdOutFamiliar(s)
@@ -276,8 +276,9 @@ func (s *survey) holdOutQueries(ctx context.Context) (train, held *dataset.Sourc
 // and the student by how often it agrees with the teacher on these.
 func (s *survey) holdOutUnlabelled(ctx context.Context, d draft) (learned, spare []dataset.Image, err error) {
 	count := partition.UsualSpare(len(s.unlabelled))
-	validates := s.traits().ByClass && (s.autoSplit && len(s.labelled.Images) > len(s.labelled.Classes) || d.asked.Best.Model != "") // or they set a threshold
-	if d.teacher.detects {                                                                                                           // a detector needs no labels
+	measures := s.autoSplit && len(s.labelled.Images) > len(s.labelled.Classes) && !d.onlyExamples()
+	validates := s.traits().ByClass && (measures || d.asked.Best.Model != "") // or they set a threshold
+	if d.teacher.detects {                                                    // a detector needs no labels
 		count, validates = partition.UsualDetected(len(s.unlabelled)), true
 	}
 	if count == 0 || !validates {

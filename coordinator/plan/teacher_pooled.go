@@ -116,7 +116,7 @@ func (s *selector) teachPooled(ctx context.Context, d draft) (_ teaching, err er
 		}
 	}
 	s.startClock(d)
-	if t.inherited || !t.head || d.split.labelled() == 0 { // there is nothing to choose, or nothing to choose by
+	if t.inherited || !t.head || d.split.labelled() == 0 || d.onlyExamples() { // there is nothing to choose, or nothing to choose by
 		t.distils = t.head && !t.weak // a teacher that labels every image is all that the student has
 		return s.extractAll(ctx, d)
 	}
@@ -168,8 +168,9 @@ func (s *selector) extractAll(ctx context.Context, d draft) (_ teaching, err err
 		if t.labelled > 0 {
 			look.Images = max(look.Seen, t.labelled+d.split.unlabelled)
 		}
-	} else if look.Seen == look.Images && s.Update == nil { // an update needs no new images of each class
-		s.warnEmptyClasses(look)
+	}
+	if err := s.checkFound(d, look); err != nil {
+		return t, err
 	}
 	if t, err = s.limitUnlabelled(d.with(t), each); err != nil {
 		return t, err
@@ -189,18 +190,6 @@ func (s *selector) extractAll(ctx context.Context, d draft) (_ teaching, err err
 			s.share(d).minutes, look.Seen, plural.Count(look.Images, "image"), t.before)
 	}
 	return t, nil
-}
-
-func (s *selector) warnEmptyClasses(look *wire.Look) {
-	var empty []string
-	for _, c := range look.Classes {
-		if c.Images == 0 {
-			empty = append(empty, c.Class)
-		}
-	}
-	if len(empty) > 0 && len(empty) < len(look.Classes) {
-		s.warn("the teacher assigned no unlabelled image to %s", some(empty))
-	}
 }
 
 // limitUnlabelled takes the unlabelled images out of the job for which teachers of some pace have no time. The student learns the others with the whole loss.

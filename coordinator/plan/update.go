@@ -70,7 +70,7 @@ func (c *continuation) previous(taught bool) *recipe.Previous {
 		length = max(length, c.changes.Views)
 	}
 	return &recipe.Previous{
-		Job: c.parent.Spec, Taught: taught, Length: length, Origin: c.origin,
+		Job: c.parent.Spec, Taught: taught, Length: length, Origin: c.origin, Exemplars: c.parent.Gone != nil,
 		Whole: old.Crop == string(augment.CutSquash), Resize: old.Resize, Decoder: old.Decoder, Aspect: old.Aspect,
 	}
 }

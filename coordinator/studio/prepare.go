@@ -150,6 +150,7 @@ func (s *Studio) chooseNetworks(c *plan.Config, w *request, listing *album.Listi
 	teacher, reader := s.album.Models()
 	if w.Words && reader != "" && listing.NeedsWords() && !s.album.WordsIdle() {
 		c.Teacher, c.Classes, c.About = reader, listing.Classes, w.About
+		c.Assume = "intended" // The page has shown which classes the teacher leaves empty.
 		return true
 	}
 	for i, class := range listing.Classes {

@@ -27,7 +27,7 @@ func (e *evaluation) addEstimates(ctx context.Context, m *model.Model, c *model.
 		return err
 	}
 	labelled := len(slices.DeleteFunc(slices.Clone(labels), func(label int) bool { return label < 0 }))
-	if f.Unlabelled = labelled == 0; f.Unlabelled || labelled > most {
+	if f.Unlabelled, f.OnlyExamples = labelled == 0, e.onlyExamples(labels); f.Unlabelled || f.OnlyExamples || labelled > most {
 		return nil
 	}
 	v, err := e.crossValidate(ctx)
@@ -54,6 +54,17 @@ func (e *evaluation) addEstimates(ctx context.Context, m *model.Model, c *model.
 		return fmt.Errorf("compare the student with its teacher: %w", err)
 	}
 	return e.estimateConfidence(ctx, m, c, v)
+}
+
+// onlyExamples reports whether a class was learned from its name alone. The labels of the others then say nothing about the accuracy.
+func (e *evaluation) onlyExamples(labels []int) bool {
+	head, classes := e.job.Spec.Teacher.Head, e.job.Data.Manifest().Classes
+	for label, members := range subset.ByClass(labels, len(classes)) {
+		if len(members) == 0 && head.Prompt != "" && classes[label] != head.Other {
+			return true
+		}
+	}
+	return false
 }
 
 // effectOfLabels returns the design effect of the labelled training images. It goes by the sizes of their groups alone.

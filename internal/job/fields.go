@@ -398,5 +398,14 @@ func networkFields() []Field {
 			Path: "student.identity_init", Type: TypeBoolean, Default: "false",
 			Meaning: "Initialise residual blocks and depthwise filters near the identity. [MobileNets learn faster](loss.md#students-from-random-weights).",
 		},
+		{
+			Path: "student.zero_classifier", Type: TypeBoolean, Default: "false",
+			Meaning: "With init: start a new last layer at zero, so that its noise does not [disturb the pretrained features](defaults.md#the-last-layer).",
+		},
+		{
+			Path: "student.solve", Type: TypeInteger, Unit: "images", Default: "0", Bounds: atLeast(0),
+			Meaning: "After the last step, [fit the last layer again](defaults.md#the-last-layer) to up to this many labelled images, as they are seen in use. " +
+				"Only for classes that all have labels, and not with integer. Checkpoints do not have that layer.",
+		},
 	}
 }

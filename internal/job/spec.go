@@ -200,6 +200,9 @@ type Student struct {
 
 	IdentityInit bool `yaml:"identity_init" json:"identity_init,omitempty"` // random weights begin close to the identity
 
+	ZeroClassifier bool `yaml:"zero_classifier" json:"zero_classifier,omitempty"` // A last layer that Init lacks starts at zero.
+	Solve          int  `yaml:"solve" json:"solve,omitempty"`                     // The last layer is fitted again to so many images after the last step.
+
 	Freeze      int  `yaml:"freeze" json:"freeze,omitempty"`             // stages, from the first, that keep the weights of Init
 	FreezeNorms bool `yaml:"freeze_norms" json:"freeze_norms,omitempty"` // batch norms keep the statistics of Init
 	Continues   bool `yaml:"continues" json:"continues,omitempty"`       // Init is an earlier student, whose classes keep their weights

@@ -8,11 +8,13 @@ import (
 	"strings"
 
 	"pupil/internal/base/random/elementary"
+	"pupil/internal/base/subset"
 	"pupil/internal/data/classname"
 	"pupil/internal/job/setup"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/fewshot"
 	"pupil/internal/model"
+	"pupil/internal/task"
 )
 
 // wordsOf returns what a job with teacher.head.prompt has its teacher read. It refuses keys that name a class which the dataset lacks.
@@ -55,6 +57,15 @@ func (s *Extraction) hint(ctx context.Context, p *fewshot.Problem) error {
 		}
 		return nil
 	})
+}
+
+// noteUnfound tells the user of the classes that have neither labels nor images from the teacher.
+func (s *Extraction) noteUnfound(classes []string, assigned [][]int) {
+	labelled := subset.ByClass(s.from.labels, len(classes))
+	if unfound := subset.Where(len(classes), func(k int) bool { return len(labelled[k])+len(assigned[k]) == 0 }); len(unfound) > 0 {
+		s.Notes = append(s.Notes, fmt.Sprintf("the teacher has labelled no image as %s, so the student will never give that answer; add about ten examples",
+			task.Some(subset.Pick(classes, unfound), 8)))
+	}
 }
 
 // calibrate corrects the zero-shot scores of a job with teacher.head.calibrate.

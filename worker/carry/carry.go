@@ -133,7 +133,7 @@ func (t *Trainer) train(ctx context.Context, a agent.Assignment, s agent.Session
 	if err := r.keeper.Flush(ctx, a.Rank); err != nil {
 		return agent.Outcome{}, err
 	}
-	if r.product = (product{State: r.state}); outcome == train.Finished {
+	if r.product = productOf(r.state); outcome == train.Finished {
 		if r.product, err = r.chooseProduct(ctx, t.evaluation(r, a)); err != nil {
 			return agent.Outcome{}, err
 		}
@@ -261,7 +261,7 @@ func writeStudent(ctx context.Context, run storage.Bucket, j *setup.Job, state p
 		if err != nil {
 			return err
 		}
-		config := described(j, step, state.Average != nil, state.Measured != nil && step == state.Step, digest)
+		config := described(j, step, state.averaged, state.Measured != nil && step == state.Step, digest)
 		config.Projection, config.Provenance.Lost = network.Config().Projection, state.lost
 		m, err := metadata(config)
 		if err == nil {

@@ -3,6 +3,7 @@ package recipe
 import (
 	"pupil/coordinator/plan/intent"
 	"pupil/coordinator/plan/threshold"
+	"pupil/internal/job"
 	"pupil/internal/net/arch"
 )
 
@@ -83,6 +84,20 @@ func (w brief) classifies() bool {
 	s := w.Start
 	known := s.Size >= 128 && (s.Stock || w.Distils && s.Tuned) && !w.imported && (w.Previous == nil || w.afresh())
 	return known && w.traits().Croppable && w.Supervised() && !w.Integer
+}
+
+// classifiesByDefault reports whether the default network is fine-tuned for classes in float32.
+func (w brief) classifiesByDefault() bool {
+	return w.fineTuned && w.Start.Architecture == triedArchitecture && w.traits().ByClass && w.Supervised() && w.rounding() == 0
+}
+
+// solves reports whether the job has student.solve. The new layer knows only the job's labelled images, so these must be all that the student has learned.
+// It would lose a rare class, whose few images the student knows by heart.
+func (w brief) solves() bool {
+	p := w.Pictures
+	whole := w.Start.tried() || w.Previous != nil && !w.Previous.Exemplars
+	affordable := p.Train <= threshold.MostSolved && len(p.Classes) <= job.ManyClasses
+	return w.classifiesByDefault() && whole && p.allLabelled() && p.Train >= threshold.LeastSolved && affordable && !w.skewed(threshold.GreatSkew)
 }
 
 // cutForChip reports whether the student, or the one that it continues, was cut to a budget.

@@ -64,6 +64,13 @@ func (r *Recipe) evaluating(measured float64) (between, after float64) {
 	if after = fixed + each*float64(last); w.baselines() {
 		after += fixed
 	}
+	if w.solves() { // Each machine computes all these images.
+		images := w.Pictures.Train
+		if w.refits() {
+			images += images + w.Pictures.Held
+		}
+		after += each * float64(images*r.plan.machines)
+	}
 	return each * float64(during), after
 }
 

@@ -48,13 +48,14 @@ func (p Pictures) labelled() (n int) {
 func (p Pictures) allLabelled() bool { return p.labelled() >= p.Train }
 
 // skewed reports whether one class has more than so many times the labels of another.
-func (p Pictures) skewed(ratio float64) bool {
-	return len(p.Classes) > 1 && float64(slices.Max(p.Classes)) > ratio*float64(slices.Min(p.Classes))
+func (w Requirements) skewed(ratio float64) bool {
+	sizes := w.Pictures.Classes
+	return len(sizes) > 1 && !w.OnlyExamples && float64(slices.Max(sizes)) > ratio*float64(slices.Min(sizes))
 }
 
 // keepsPrior reports whether the labels' frequencies are kept apart from the evidence, so that the student finds all classes equally well.
 func (w Requirements) keepsPrior() bool {
-	return w.traits().Skewable && w.Pictures.skewed(threshold.Uneven)
+	return w.traits().Skewable && w.skewed(threshold.Uneven)
 }
 
 // AimsAtRecall reports whether the job is judged by its mean recall.
@@ -63,7 +64,7 @@ func (w Requirements) AimsAtRecall() bool { return w.keepsPrior() }
 // balance is how far labels are weighted equally instead, from 0 to 1, in a task that cannot keep the prior apart, such as the bins of a number.
 func (w Requirements) balance() float64 {
 	switch p := w.Pictures; {
-	case !p.skewed(threshold.SomeSkew) || w.keepsPrior():
+	case !w.skewed(threshold.SomeSkew) || w.keepsPrior():
 		return 0
 	case slices.Max(p.Classes) < threshold.GreatSkew*slices.Min(p.Classes):
 		return 0.5
@@ -155,6 +156,8 @@ type Requirements struct {
 	Int8        bool    // the teacher is quantized: that is faster on them, and changes its features little
 	Change      float64 // how little, as a share of their length; 0: not known
 	Cache       int64   // bytes that the teacher's outputs may take on their disks; 0: any number
+
+	OnlyExamples bool // Some classes have only their names, so the labels of the others say nothing about their frequencies.
 
 	Distils        bool    // the teacher is so far ahead of the student that it is worth showing it more views
 	TeacherSeconds float64 // that all machines together take for one of them; 0: not measured

@@ -99,11 +99,11 @@ func (r *Recipe) writeHead() {
 	f.add("teacher.head.own", w.OwnHead, "but answer by the teacher's own last layer, which did as well or better")
 	if w.traits().SemiSupervised {
 		f.set("teacher.head.information", 1, "also fit it to the unlabelled images, by prior mutual information")
-		open := p.labelled() > 0 && !p.allLabelled()
+		open := p.labelled() > 0 && !p.allLabelled() && !w.OnlyExamples
 		f.add("teacher.head.open", open, "but not to those that seem to be of other classes")
 		f.add("teacher.head.clusters", w.Adapts, "at a site, check the classes against the images' clusters")
 		f.add("teacher.head.outliers", open && (w.Kept.Features != "" || w.Previous != nil), "and give no class to those that are far from all labelled images")
-		f.add("teacher.head.check_claims", open && p.skewed(threshold.Uneven), "and keep a class with many labels from taking the images of one with few")
+		f.add("teacher.head.check_claims", open && w.skewed(threshold.Uneven), "and keep a class with many labels from taking the images of one with few")
 	}
 	f.add("teacher.head.label_prior", w.keepsPrior(), rareNote)
 	f.add("teacher.head.balance", int(w.balance()), "images of rare classes count more")

@@ -15,6 +15,8 @@ type Previous struct {
 	Length int       // images that the update's steps take; 0: as many as there is time for
 	Origin *Origin   // nil: the job starts from the student's own weights
 
+	Exemplars bool // The old images are gone, but for a few of each class.
+
 	// How it sees images, as in a job:
 	Whole           bool
 	Resize, Decoder int

@@ -18,6 +18,10 @@ const (
 	WeakErrors = 0.75
 	// The labels of each class up to which SigLIP also reads the folders' names.
 	FewLabels = 20 // See docs/few-labels.md.
+	// The images that a class without labels must get from its name, unless the mean class has under this many times as many.
+	FoundImages = 10
+	// The images of the mean class from which a sample shows that another class gets none.
+	TellingImages = 20
 	// The labelled images that a teacher sees before it turns to unlabelled ones.
 	EnoughLabelled = 2000
 	// The unlabelled images that a teacher sees even if that exceeds its time.
@@ -50,6 +54,8 @@ const (
 	SomeSkew, GreatSkew = 3, 5
 	// The labels of each class up to which the last steps learn the held-out images too, and how many of those it takes.
 	RefitLabels, RefitHeld = 30, 30 // See docs/defaults.md.
+	// The training images from which and up to which the last layer is solved. Each worker has to compute all of them.
+	LeastSolved, MostSolved = 200, 3000 // See docs/defaults.md.
 	// The held-out images from which a run may end early.
 	TrendImages = 100
 	// The labelled images below which an update of old classes learns them all, and is measured on the old held-out ones.

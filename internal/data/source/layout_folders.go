@@ -41,7 +41,7 @@ func fromClassFolders(_ context.Context, c *contents, o Options) (*Source, error
 	for i, more := range c.runs(func(int, int) bool { return true }) {
 		p := c.paths[i]
 		switch outside := !strings.Contains(p, "/"); {
-		case o.from == None || o.Loose && outside:
+		case o.from == None || outside && (o.Loose || o.Named && !strays):
 			c.addRun(i, more, charset.Escape(p), -1)
 		case strays && outside:
 			c.source.Refused = append(c.source.Refused, imagefile.Refusal{Origin: c.origin(i), Reason: strayImage})

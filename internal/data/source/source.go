@@ -108,7 +108,7 @@ type Options struct {
 	Brief   bool              // with All and Loose: neighbours that differ only in their names are one Image, which has the others as its Run
 	Task    string            // "": classes. One that package target does not know needs Labels to be None
 	Assume  string            // words of package assume
-	Named   bool              // a teacher can find objects by their names, so a train split needs no annotations
+	Named   bool              // a teacher reads the names of the classes, so images beside the class folders, or in a train split of boxes, need no labels
 
 	Detections string // path or URL of a detector's results, which are no annotations even if they lie among the images
 

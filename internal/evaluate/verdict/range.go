@@ -54,7 +54,7 @@ func leaks(leaked, images int, figure string) []string {
 // Range is the accuracy to expect on new images, or the mean recall if that leads; nil: nothing says.
 //
 // It is the interval of the held-out accuracy, or else spans those of the cross-validated heads, narrowed by the student's agreement with its teacher.
-// For images in series it reaches up to the score on learned series. If that was not measured, it is widened by what the teacher's features show: the
+// Learned series that score clearly higher get a range of their own. If they were not measured, the range is widened by what the teacher's features show: the
 // student is taken to lose as large a share of its right answers on new scenes, and of its mistakes on images like these.
 func Range(f Figures) *wire.Range {
 	c, r := f.Classifier, &wire.Range{AtHome: f.Spec != nil && f.Spec.Dataset.Sites != ""}
@@ -81,8 +81,10 @@ func Range(f Figures) *wire.Range {
 		return nil
 	}
 	switch alike, scenes := f.Review.Alike, f.Review.Scenes; {
+	case c.Familiar != nil && c.Familiar.Score > r.High:
+		r.InSeries, r.Familiar = true, c.Familiar
 	case c.Familiar != nil:
-		r.InSeries, r.High = c.Familiar.Score > r.High, max(r.High, c.Familiar.High)
+		r.High = max(r.High, c.Familiar.High)
 	case !f.Review.InSeries:
 	case alike > 0:
 		r.InSeries = true
@@ -97,7 +99,7 @@ func Range(f Figures) *wire.Range {
 	}
 	r.SameScenes = !r.InSeries && c.Accuracy != nil && leaky(f.Review.Leaked, c.Images)
 	if r.SameGroups = c.Accuracy != nil && f.Review.Shared > 0; r.SameGroups {
-		r.InSeries, r.SameScenes = false, false
+		r.InSeries, r.SameScenes, r.Familiar = false, false, nil
 	}
 	return r
 }
@@ -162,6 +164,8 @@ func unmeasured(f Figures) (finding, next string) {
 	case f.Unlabelled:
 		return "Accuracy on new images is unknown, because no image has a label. The student has learned to agree with its teacher, but agreement is not accuracy.",
 			"Label 50 new random images: " + measure
+	case f.OnlyExamples:
+		return "Accuracy on new images is unknown, because only some classes have labelled images.", "Label 50 new random images: " + measure
 	}
 	if f.Review.InSeries {
 		return "Accuracy on new images is unknown, because the images come in series and none was held out.", "Take images at another place or time, " + measure

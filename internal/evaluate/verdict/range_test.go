@@ -30,7 +30,7 @@ func TestRange(t *testing.T) {
 		"series":            {verdict.Figures{Classifier: measured, Review: series}, "48% on new scenes to 97% on images like these", "come in series"},
 		"series by pixels":  {verdict.Figures{Classifier: measured, Review: dataset.Review{InSeries: true}}, "72% on new scenes to 99%", "come in series"},
 		"a leak":            {verdict.Figures{Classifier: measured, Review: dataset.Review{InSeries: true, Leaked: 150}}, "72% to 86% on more images of the same scenes", "on new scenes is unknown"},
-		"learned series":    {verdict.Figures{Classifier: familiar(0.95), Review: series}, "72% on new scenes to 98%", "80% on series that are new to it, and 95% on 80 further"},
+		"learned series":    {verdict.Figures{Classifier: familiar(0.95), Review: series}, "72% to 86% on new scenes, and 87% to 98% on more images of the learned ones", "80% on series that are new to it, and 95% on 80 further"},
 		"series alike":      {verdict.Figures{Classifier: familiar(0.8), Review: series}, "72% to 88% on new images", "accuracy is 80%"},
 		"few groups":        {verdict.Figures{Classifier: measured, Effect: 10}, "53% to 93%", "accuracy is 80%"},
 		"groups":            {verdict.Figures{Classifier: measured, Review: dataset.Review{Grouped: true}}, "72% to 86%", "for images of new groups"},

@@ -32,6 +32,8 @@ type Figures struct {
 	Unlabelled bool             // none of these has a label
 	Unrefitted bool             // the job has a refit, but the student is from before it
 
+	OnlyExamples bool // Some class was learned from its name alone.
+
 	Trained, Classes int // training images, and their classes; zeros: not known
 
 	Worth int // if the figures are mean recalls, the number of images with even classes that would measure them as closely; else 0

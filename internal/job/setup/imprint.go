@@ -8,6 +8,7 @@ import (
 	"pupil/augment"
 	"pupil/internal/base/parallel"
 	"pupil/internal/base/subset"
+	"pupil/internal/data/dataset"
 	"pupil/internal/data/target"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/margin"
@@ -35,7 +36,7 @@ func (j *Job) imprint(ctx context.Context, s *graph.State, origins []int) error 
 	}
 	all, err := j.specimens(ctx, subset.Pick(c.Classes, added))
 	if err == nil {
-		all, err = j.observe(ctx, s, all)
+		all, err = j.observe(ctx, s, j.Data, all)
 	}
 	if err != nil || len(all) == 0 {
 		return err
@@ -100,8 +101,8 @@ func (j *Job) specimens(ctx context.Context, added []string) (chosen []specimen,
 	return slices.CompactFunc(chosen, func(a, b specimen) bool { return a.image == b.image }), nil
 }
 
-// observe runs the student on the specimens, and drops the broken ones.
-func (j *Job) observe(ctx context.Context, s *graph.State, all []specimen) ([]specimen, error) {
+// observe runs the student on some specimens of a dataset, and drops the broken ones.
+func (j *Job) observe(ctx context.Context, s *graph.State, d *dataset.Dataset, all []specimen) ([]specimen, error) {
 	view, err := j.StudentConfig.PlainView()
 	if err != nil {
 		return nil, err
@@ -119,11 +120,11 @@ func (j *Job) observe(ctx context.Context, s *graph.State, all []specimen) ([]sp
 		defer network.Close()
 		pixels := make([]float32, view.Len())
 		for i := thread; i < len(all) && ctx.Err() == nil; i += len(errs) {
-			_, data, err := j.Data.Sample(ctx, all[i].image)
+			_, data, err := d.Sample(ctx, all[i].image)
 			if err != nil {
 				return err
 			}
-			img, _, err := view.Decode(j.Data.Decoding(), data, j.StudentConfig.Channels, 0)
+			img, _, err := view.Decode(d.Decoding(), data, j.StudentConfig.Channels, 0)
 			if err != nil {
 				continue
 			}

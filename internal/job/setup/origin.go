@@ -33,7 +33,7 @@ func (j *Job) startAfresh(ctx context.Context, s *graph.State) error {
 	if len(origin.Tensors) == 0 {
 		return nil
 	}
-	j.silenceProjection(s)
+	j.silenceHeads(s)
 	_, err = j.Student.Start(s, &safetensors.File{Tensors: origin.TensorsFor(j.Student.Epsilon())})
 	return err
 }

@@ -34,7 +34,7 @@ func (j *Job) initialise(ctx context.Context, s *graph.State) error {
 		}
 		return nil
 	}
-	j.silenceProjection(s)
+	j.silenceHeads(s)
 	normalize, notes, err := j.start(ctx, s)
 	if err != nil {
 		return fmt.Errorf("student.init: %w", err)
@@ -60,9 +60,14 @@ func (j *Job) initialise(ctx context.Context, s *graph.State) error {
 	return nil
 }
 
-// silenceProjection prepares a state for pretrained weights. A random projection predicts noise, and the quickest way to lower that loss is to silence the
-// pretrained features.
-func (j *Job) silenceProjection(s *graph.State) {
+// silenceHeads prepares a state for pretrained weights. A random projection or classifier predicts noise, and the quickest way to lower that loss is to
+// silence the pretrained features.
+func (j *Job) silenceHeads(s *graph.State) {
+	if j.Spec.Student.ZeroClassifier && j.StudentConfig.Outputs > 0 && j.dense() == nil {
+		for _, p := range lastLayer(j.Student).Tensors() {
+			clear(p.Of(s.Params))
+		}
+	}
 	if g := j.Student.Graph(); (j.Spec.LearnsStored() || j.Spec.Dataset.Faces) && j.StudentConfig.Projection > 0 {
 		clear(g.Maker(g.Value(graph.Projection)).Weight.Of(s.Params))
 	}

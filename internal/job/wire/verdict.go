@@ -99,8 +99,11 @@ type Recall struct {
 type Range struct {
 	Low      float64 `json:"low"`
 	High     float64 `json:"high"`
-	InSeries bool    `json:"in_series"`         // the images come in series: Low is for new scenes, and High for images like these
+	InSeries bool    `json:"in_series"`         // The images come in series. Without Familiar, Low is for new scenes, and High for images like these.
 	AtHome   bool    `json:"at_home,omitempty"` // the job has sites too, of which the range says nothing
+
+	// Familiar has the range on more images of the learned series or groups, if these score clearly higher. Low and High are then both for new ones.
+	Familiar *Familiar `json:"familiar,omitempty"`
 
 	SameScenes bool `json:"same_scenes,omitempty"` // the held-out images are of scenes that were learned, and nothing says how new ones fare
 	SameGroups bool `json:"same_groups,omitempty"` // likewise, for the user's groups
@@ -122,6 +125,8 @@ func (r *Range) Text() string {
 		return expect + fmt.Sprintf("%.0f%% to %.0f%% on more images of the same scenes", low, high)
 	case r.SameGroups:
 		return expect + fmt.Sprintf("%.0f%% to %.0f%% on more images of the same groups", low, high)
+	case r.Familiar != nil:
+		return expect + fmt.Sprintf("%.0f%% to %.0f%% on new scenes, and %.0f%% to %.0f%% on more images of the learned ones", low, high, 100*r.Familiar.Low, 100*r.Familiar.High)
 	case r.InSeries:
 		return from + fmt.Sprintf("%.0f%% on new scenes to %.0f%% on images %s", low, high, where)
 	}

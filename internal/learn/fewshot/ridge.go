@@ -86,7 +86,7 @@ func WeightedRidge(x []float32, width int, targets []float32, weights []float64,
 		sums := make([]float64, width)
 		for i, w := range weights {
 			for j, v := range values[i*width:][:width] {
-				sums[j] += w / total * float64(v)
+				sums[j] += float64(w / total * float64(v))
 			}
 		}
 		mean = vector.Convert[float32](sums)

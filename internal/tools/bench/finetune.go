@@ -15,7 +15,7 @@ const usualRate = 5e-4
 type fineTune struct {
 	Train    string  `json:"train"`
 	Test     string  `json:"test"`
-	Weights  string  `json:"weights"`
+	Weights  string  `json:"weights"` // a folder, or a model of the Hugging Face hub
 	Size     int     `json:"size"`
 	Frozen   int     `json:"frozen"`   // stages
 	Whole    bool    `json:"whole"`    // The images are squashed, and never cropped.

@@ -4,7 +4,7 @@
 # a default is chosen.
 
 # Every run is planned for these speeds, which are those of two cores of the Zen 3. `bench ground speeds` checks them.
-speeds: {cores: 2, image: 0.005, loading: 1, transformer: 6.0e-12, convolution: 2.1e-11, weight: 2.6e-8}
+speeds: {cores: 2, image: 0.005, loading: 1, transformer: 6.5e-12, convolution: 1.7e-11, weight: 2.1e-8}
 
 # The quick tier. Each set of a group is the home of each other one, and is a site in each of the mixes of ground_heads.go.
 sites:
@@ -41,7 +41,7 @@ folders:
   few-cats: [{from: cats/train, each: 10}]
   other-cats: [{from: cats/train, skip: 10, each: 50, unlabelled: true}]
   few-waste: [{from: trash/train, each: 10}]
-  other-waste: [{from: trash/train, skip: 10, each: 80, unlabelled: true}]
+  named-waste: [{from: trash/train, each: 10, only: trash}, {from: trash/train, skip: 10, each: 80, unlabelled: true}]
   few-cartoons: [{from: pacs/cartoon/truth, each: 10}]
   other-cartoons: [{from: pacs/cartoon/truth, skip: 10, each: 70, unlabelled: true}]
 
@@ -76,7 +76,7 @@ short:
      ways: {labels alone: "@few-cats --teacher none", teacher's head: "hf://facebook/dinov2-small @few-cats"}}
   - {kind: few labels, name: cartoons, train: "@few-cartoons --unlabelled @other-cartoons", test: pacs/cartoon/test, apart: true,
      ways: {labels alone: "@few-cartoons --teacher none", teacher's head: "hf://facebook/dinov2-small @few-cartoons"}}
-  - {kind: only names, name: waste, train: "@other-waste --classes cardboard,glass,metal,paper,plastic,trash", test: waste-test}
+  - {kind: names, name: waste with ten examples of trash, train: "@named-waste --classes cardboard,glass,metal,paper,plastic,trash", test: waste-test}
 
   - {kind: another site, name: cartoons of four classes, train: "@photographs --site @at-four-cartoons", test: four-cartoons, ways: {without the site: "@photographs", SigLIP: *siglip}}
   - {kind: another site, name: catalogue to webcam, train: "@catalogue --site @office/webcam/unlabelled", test: office/webcam/test, ways: {without the site: "@catalogue"}, apart: true}
@@ -95,9 +95,9 @@ short:
 
 # The users' scale. PyTorch's step is the seconds that it takes on the machine of the speeds, and is what is timed here.
 long:
-  - {kind: whole set, name: cats, train: "@cats/train", test: cats/test, ways: *alone, pytorch: &usual {size: 224, frozen: 3, step: 0.6}, timed: true}
+  - {kind: whole set, name: cats, train: "@cats/train", test: cats/test, ways: *alone, pytorch: &usual {size: 224, frozen: 3, step: 0.51}, timed: true}
   - {kind: whole set, name: waste, train: "@trash/train", test: trash/test, ways: *alone, pytorch: *usual}
-  - {kind: whole set, name: tiles, train: *tiles, test: tiles/test, judged: AUC, pytorch: {size: 320, frozen: 1, whole: true, step: 2.5}, ways: *alone, timed: true}
+  - {kind: whole set, name: tiles, train: *tiles, test: tiles/test, judged: AUC, pytorch: {size: 320, frozen: 1, whole: true, step: 1.55}, ways: *alone, timed: true}
   - {kind: whole set, name: tiles with a recall, train: '@tiles/train --groups (T\d+)_ --min-recall defective=0.8', test: tiles/test, judged: AUC}
   - {kind: whole set, name: groceries, train: "@grocery/train", test: grocery/test, ways: *alone, pytorch: *usual, apart: true}
   - {kind: whole set, name: skin by lesion, train: *skin, test: skin/vidir_modern/test, judged: mean recall, ways: *alone, pytorch: *usual, apart: true}

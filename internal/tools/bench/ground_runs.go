@@ -17,10 +17,7 @@ import (
 	"pupil/coordinator/plan"
 	"pupil/internal/job/wire"
 	"pupil/internal/learn/featurecache"
-	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/stock"
-	"pupil/internal/zoo/weights"
-	"pupil/storage/location"
 )
 
 // This file holds the ground's tiers of runs.
@@ -273,13 +270,9 @@ func (g *ground) fineTuneIn(ctx context.Context, r runSituation, test string, se
 	if err != nil {
 		return fineTuning{}, err
 	}
-	start, err := lookup.Open(ctx, stock.LargeStudent.Address(), weights.Options{})
-	if err != nil {
-		return fineTuning{}, err
-	}
 	p := r.PyTorch
 	return g.peers.fineTune(ctx, fineTune{
-		Train: args[0], Test: test, Weights: location.LocalPath(start.Folder.URL()),
+		Train: args[0], Test: test, Weights: stock.LargeStudent.Name,
 		Size: p.Size, Frozen: p.Frozen, Whole: p.Whole, Balanced: r.Judged != "", Rate: usualRate, Seed: seed, Steps: steps,
 	})
 }

@@ -19,8 +19,8 @@ func (g *ground) checkSpeeds(ctx context.Context) error {
 	if system.Cores() != g.Speeds.Cores {
 		return fmt.Errorf("the speeds are those of %d cores, and this process has %d; confine it with taskset", g.Speeds.Cores, system.Cores())
 	}
-	var names []string
 	var factors []float64
+	header("situation", "time taken, over that of the speeds")
 	for _, r := range g.chosen(g.runs()) {
 		if !r.Timed {
 			continue
@@ -35,14 +35,11 @@ func (g *ground) checkSpeeds(ctx context.Context) error {
 		} else if err != nil {
 			return fmt.Errorf("%v: %w", r.situation(), err)
 		}
-		names, factors = append(names, r.situation().String()), append(factors, factor)
+		fmt.Printf("| %v | %.2f |\n", r.situation(), factor)
+		factors = append(factors, factor)
 	}
 	if len(factors) == 0 {
 		return errors.New("no situation that is timed could be tried")
-	}
-	header("situation", "time taken, over that of the speeds")
-	for i, name := range names {
-		fmt.Printf("| %s | %.2f |\n", name, factors[i])
 	}
 	if slices.ContainsFunc(factors, func(f float64) bool { return math.Abs(math.Log(f/median(factors))) > math.Log(tolerance) }) {
 		return errors.New("the speeds in ground.yaml no longer suit the programs; correct them, which makes every run stale")

@@ -139,3 +139,33 @@ func TestStoredFeaturesWithoutHead(t *testing.T) {
 		t.Errorf("with one worker %+v\nwith two %+v", one, two)
 	}
 }
+
+// TestSolvedLayer: the last layer is the same with any workers and after a resume, and only the finished student's has learned the held-out images.
+func TestSolvedLayer(t *testing.T) {
+	t.Parallel()
+	folder, programs := clothes(t, 30), testcluster.Build(t)
+	weights := func(student string) []byte {
+		return testfile.Read(t, filepath.Join(folder, student, "model.safetensors"))
+	}
+	logits := func(student string) string {
+		return string(runIn(t, folder, programs.Worker, "extract --output logits "+student+" few/test"))
+	}
+	const run = "run job/job.yaml --set steps=40 --set student.width=0.25 --set checkpoint.every=6 --set student.solve=1000 --storage "
+	runIn(t, folder, programs.Coordinator, "init --minutes 0.1 --teacher none few/train job --start-from none")
+	runIn(t, folder, programs.Coordinator, run+"one")
+	runIn(t, folder, programs.Coordinator, run+"two --workers 2")
+	for _, name := range []string{"student", "measured", "summary.json", "trained.json", "raft"} {
+		if err := os.RemoveAll(filepath.Join(folder, "two", name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	runIn(t, folder, programs.Coordinator, run+"two --threads 1 --resume")
+	if !bytes.Equal(weights("one/student"), weights("two/student")) || !bytes.Equal(weights("one/measured"), weights("two/measured")) {
+		t.Error("the students differ with two workers and a resume after the last step")
+	}
+	runIn(t, folder, programs.Coordinator, run+"plain --set dataset.refit=false --set steps=32")
+	runIn(t, folder, programs.Coordinator, run+"unsolved --set student.solve=0")
+	if logits("one/measured") != logits("plain/student") || logits("one/student") == logits("unsolved/student") {
+		t.Error("the measured network has learned held-out images, or student.solve has changed nothing")
+	}
+}

@@ -22,6 +22,8 @@ student:
   draft: true # it will read large photographs at a fraction of their size, which is much faster
   freeze: 3 # number of early stages to freeze, which speeds up training
   freeze_norms: true # keep the pretrained batch norm statistics
+  zero_classifier: true # the new last layer starts at zero, which spares the pretrained features
+  solve: 3000 # images, at most, to which the last layer is fitted again in the end, at their full size
 batch: 32 # images per step
 lanes: 2 # parts of each batch, which workers and threads compute in parallel
 epochs: 100 # passes over the images: about 13 min at 0.21 s per step

@@ -13,6 +13,7 @@ from pathlib import Path
 
 import timm
 import torch
+from huggingface_hub import snapshot_download
 from safetensors.torch import load_file
 from torchvision.datasets import ImageFolder
 from torchvision.transforms import v2
@@ -22,6 +23,7 @@ import networks
 
 BATCH = 32
 WARMUP = 0.1
+FILES = ["config.json", "model.safetensors"]
 
 
 def read(folder, side, classes=None):
@@ -61,7 +63,7 @@ class FineTuning(harness.Peer):
     def run(self, train, test, weights, size, frozen, whole, balanced, rate, compiled, seed, began, seconds, steps):
         torch.manual_seed(seed)
         training, labels, classes = read(train, (size, size) if whole else size * 4 // 3)
-        self.load(Path(weights), len(classes), frozen)
+        self.load(Path(weights if Path(weights).is_dir() else snapshot_download(weights, allow_patterns=FILES)), len(classes), frozen)
         self.prior = labels.bincount().log() if balanced else 0
         crop = v2.Identity() if whole else v2.RandomResizedCrop(size, scale=(0.5, 1))
         view = v2.Compose([crop, v2.RandomHorizontalFlip()])
