@@ -17,7 +17,7 @@ import (
 // They are no sample of the images, so they can neither compare teachers, nor measure the student, nor tell how frequent a class is.
 func (d draft) onlyExamples() bool {
 	s := d.survey.labelled
-	if !d.traits().ByClass || d.survey.update != nil || len(d.survey.unlabelled) == 0 || len(s.Images) == 0 {
+	if !d.traits().SemiSupervised || d.survey.update != nil || len(d.survey.unlabelled) == 0 || len(s.Images) == 0 {
 		return false
 	}
 	for label, images := range byClass(s) {
@@ -41,7 +41,7 @@ func (s *selector) checkFound(d draft, look *wire.Look) error {
 	}
 	var empty, lost []string
 	for label, c := range look.Classes {
-		if d.traits().ByClass && d.split.byClass[label] == 0 && c.Images < max(1, min(threshold.FoundImages, mean/threshold.FoundImages)) {
+		if d.traits().SemiSupervised && d.split.byClass[label] == 0 && c.Images < max(1, min(threshold.FoundImages, mean/threshold.FoundImages)) {
 			lost = append(lost, c.Class)
 		} else if c.Images == 0 && look.Seen == look.Images {
 			empty = append(empty, c.Class)

@@ -48,7 +48,7 @@ func TestNewAndLearnedSeriesAreScoredApart(t *testing.T) {
 	review := dataset.Review{InSeries: true, Test: test.Digest(), Leaked: 30, Familiar: sums[48:]}
 	alone := evaluate(review)
 	c := alone.Classifier
-	if c.Images != 48 || *c.Accuracy != 30.0/48 || c.Familiar.Images != 30 || c.Familiar.Score != 1 || !c.Range.InSeries || c.Range.High < 0.99 {
+	if c.Images != 48 || *c.Accuracy != 30.0/48 || c.Familiar.Images != 30 || c.Familiar.Score != 1 || !c.Range.InSeries || c.Range.High > 0.8 || c.Range.Familiar.High < 0.99 {
 		t.Errorf("%+v, with %+v and %+v", c, c.Familiar, c.Range)
 	}
 	if text := alone.Verdict.Text(); !strings.Contains(text, "62% on series that are new to it, and 100% on 30 further images") {

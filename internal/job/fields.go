@@ -400,7 +400,7 @@ func networkFields() []Field {
 		},
 		{
 			Path: "student.zero_classifier", Type: TypeBoolean, Default: "false",
-			Meaning: "With init: start a new last layer at zero, so that its noise does not [disturb the pretrained features](defaults.md#the-last-layer).",
+			Meaning: "For classes, with init: start a new last layer at zero, so that its noise does not [disturb the pretrained features](defaults.md#the-last-layer).",
 		},
 		{
 			Path: "student.solve", Type: TypeInteger, Unit: "images", Default: "0", Bounds: atLeast(0),

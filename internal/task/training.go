@@ -70,6 +70,7 @@ type Recipe struct {
 	Raced           bool // teachers are scored by accuracy, whose margin is known, so a small sample can choose one or show that none is of use
 	SemiSupervised  bool // the teacher's head is also fitted to the unlabelled images, by prior mutual information
 	Skewable        bool // the labels have a prior that can be kept apart from the evidence
+	Solvable        bool // the last layer may start at zero, and a regression on the labels can fit it
 	StudentFeatures bool // the head that labels those images also takes the untrained student's features
 
 	// For a Dense student:

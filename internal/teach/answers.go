@@ -79,7 +79,7 @@ func (s *Extraction) answers(ctx context.Context) (*Answers, error) {
 	for _, adapted := range fit.Sites {
 		a.Sites = append(a.Sites, s.from.siteLook(adapted))
 	}
-	if j.Run() != nil && j.Task.Traits().ByClass { // On a cluster, the planner has seen only a sample.
+	if j.Run() != nil && j.Task.Traits().SemiSupervised { // On a cluster, the planner has seen only a sample.
 		s.noteUnfound(classes, a.Assigned)
 	}
 	a.Head = &model.Head{Classes: classes, Width: problem.Width, Weights: fit.Weights, Bias: fit.Bias, Student: j.TeacherDigest}

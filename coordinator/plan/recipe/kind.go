@@ -88,7 +88,7 @@ func (w brief) classifies() bool {
 
 // classifiesByDefault reports whether the default network is fine-tuned for classes in float32.
 func (w brief) classifiesByDefault() bool {
-	return w.fineTuned && w.Start.Architecture == triedArchitecture && w.traits().ByClass && w.Supervised() && w.rounding() == 0
+	return w.fineTuned && w.Start.Architecture == triedArchitecture && w.traits().Solvable && w.Supervised() && w.rounding() == 0
 }
 
 // solves reports whether the job has student.solve. The new layer knows only the job's labelled images, so these must be all that the student has learned.

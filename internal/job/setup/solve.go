@@ -55,7 +55,7 @@ func (j *Job) Solve(ctx context.Context, trained *graph.State, refitted bool) (*
 // solvable reports whether the student ends in a linear layer of floats, whose classes all have labelled images. Overrides may have changed any of that.
 func (j *Job) solvable(labels []int) bool {
 	c := j.StudentConfig
-	if !j.Task.Traits().ByClass || c.Outputs < 2 || j.Spec.Student.Integer > 0 || !slices.Equal(c.Classes, j.Data.Manifest().Classes) {
+	if !j.Task.Traits().Solvable || c.Outputs < 2 || j.Spec.Student.Integer > 0 || !slices.Equal(c.Classes, j.Data.Manifest().Classes) {
 		return false
 	}
 	last := lastLayer(j.Student)

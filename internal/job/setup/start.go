@@ -63,7 +63,7 @@ func (j *Job) initialise(ctx context.Context, s *graph.State) error {
 // silenceHeads prepares a state for pretrained weights. A random projection or classifier predicts noise, and the quickest way to lower that loss is to
 // silence the pretrained features.
 func (j *Job) silenceHeads(s *graph.State) {
-	if j.Spec.Student.ZeroClassifier && j.StudentConfig.Outputs > 0 && j.dense() == nil {
+	if j.Spec.Student.ZeroClassifier && j.StudentConfig.Outputs > 0 && j.Task.Traits().Solvable {
 		for _, p := range lastLayer(j.Student).Tensors() {
 			clear(p.Of(s.Params))
 		}

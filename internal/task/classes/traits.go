@@ -13,6 +13,6 @@ func (t Task) Traits() task.Traits {
 
 		Noun: "class", Phrase: task.PhraseOf("of", "class"), TrainingPhrase: task.PhraseOf("in", "class"),
 
-		Croppable: true, Mixable: true, EndsEarly: true, Raced: true, SemiSupervised: true, Skewable: true,
+		Croppable: true, Mixable: true, EndsEarly: true, Raced: true, SemiSupervised: true, Skewable: true, Solvable: true,
 	}
 }

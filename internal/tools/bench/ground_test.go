@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"io/fs"
 	"math"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"pupil/internal/base/random"
 	"pupil/internal/tools/testfile"
 )
 
@@ -67,13 +67,13 @@ func TestWhatMakesARunStale(t *testing.T) {
 // TestMarginsHold draws situations whose seeds differ by unequal amounts, around a known gain.
 func TestMarginsHold(t *testing.T) {
 	const draws, gain = 2000, 0.5
-	r := rand.New(rand.NewPCG(1, 2))
+	r := random.New(random.PurposeTest)
 	for _, deviations := range [][]float64{{1}, {0.5, 1, 1, 2}} {
 		held := 0
 		for range draws {
 			var all []difference
 			for _, deviation := range deviations {
-				all = append(all, difference{gain + deviation*r.NormFloat64(), gain + deviation*r.NormFloat64(), gain + deviation*r.NormFloat64()})
+				all = append(all, difference{gain + deviation*r.Normal(), gain + deviation*r.Normal(), gain + deviation*r.Normal()})
 			}
 			if value, margin := estimate(all); math.Abs(value-gain) <= margin {
 				held++

@@ -57,7 +57,7 @@ var dependencies = []struct {
 	{"github.com/getkin", nil},
 	{"google.golang.org/protobuf", []string{"internal/net/onnx", "internal/net/onnxfile", "internal/tools/testonnx", "internal/zoo/tokenizer"}},
 	{"gonum.org/v1/plot", []string{"worker/evaluation/report"}},
-	{"gonum.org/v1/gonum", []string{"loss", "internal/learn/logistic", "internal/data/appearance"}},
+	{"gonum.org/v1/gonum", []string{"loss", "internal/learn/logistic", "internal/data/appearance", "internal/tools/bench"}},
 	{"gorgonia.org", []string{"internal/net/train"}},
 	{"github.com/chewxy", []string{"internal/net/train"}},
 }
