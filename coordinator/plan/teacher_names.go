@@ -17,7 +17,7 @@ import (
 // They are no sample of the images, so they can neither compare teachers, nor measure the student, nor tell how frequent a class is.
 func (d draft) onlyExamples() bool {
 	s := d.survey.labelled
-	if !d.traits().SemiSupervised || d.survey.update != nil || len(d.survey.unlabelled) == 0 || len(s.Images) == 0 {
+	if !d.traits().SemiSupervised || d.survey.given.prompt == "" || d.survey.update != nil || len(d.survey.unlabelled) == 0 || len(s.Images) == 0 {
 		return false
 	}
 	for label, images := range byClass(s) {
@@ -53,7 +53,7 @@ func (s *selector) checkFound(d draft, look *wire.Look) error {
 	if lost == nil {
 		return nil
 	}
-	found := "the teacher recognises next to no image as " + some(lost) + ", so the student would never give " + plural.Word(len(lost), "that answer", "those answers")
+	found := "the teacher recognises next to no image as " + some(lost) + ", so the student would not learn " + plural.Word(len(lost), "that class", "those classes")
 	if assumed, _ := assume.Parse(s.Assume); assumed.Intended { // The flag has checked the words.
 		s.warn("%s", found)
 		return nil
