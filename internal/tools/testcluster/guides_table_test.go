@@ -42,7 +42,7 @@ var guides = []guidePage{
 	},
 	{
 		file:    "docs/few-labels.md",
-		changes: []string{`Bengal,Birman,Persian --about '.*'`, "Bag,Sneaker,Trouser --about clothes", `cat=tabby cat\|kitten,dog`, "bag=handbag|purse,sneaker"},
+		changes: []string{`Bengal,Birman,Persian --about '.*'`, "Bag,Sneaker,Trouser --about clothes", `cat=tabby cat\|kitten,dog,other'`, "bag=handbag|purse,sneaker,other' --assume intended"},
 		figures: []string{
 			"1424 unlabelled images: Birman 156, British_Shorthair 125", "42 unlabelled images: Birman 14~18, British_Shorthair 12~16",
 			"expect 68% to 94%", "expect 40~90% to 85~100%",
