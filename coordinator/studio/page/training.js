@@ -18,6 +18,7 @@ const form = get("begin");
 let overrides = null; // keys of the job, with the user's values
 let updating = false; // the open dialog is for an update, whose only choice is its time
 let drafts = []; // the images that had one when the dialog was opened
+let reopen = () => {}; // opens the dialog again, as it was opened last
 let before = null; // the training at the last refresh
 
 // settings shows what was chosen for a training, with fields for other values.
@@ -41,9 +42,10 @@ function lacking({ classes, album }) {
   return album.by_words || classes.filter((c) => c.pictures > (taught ? 0 : 1)).length > 1 ? "" : "First label images of at least two classes.";
 }
 
-// drawChecks says in the dialog what would stop the training, and what the student would not learn.
+// drawChecks says in the dialog what would stop the training, what the student would not learn, and what the test set needs. All that can change while the
+// dialog is open, since new images are read in the background.
 function drawChecks() {
-  const { album, classes } = state, obstacle = lacking(state);
+  const { album, classes } = state, obstacle = lacking(state), need = wanted(state);
   const omitted = part()?.omitted(state) ?? classes.filter((c) => !c.pictures && !album.by_words).map((c) => c.name);
   const leave = (text, work) => button(text, () => { get("plan").close(); work(); });
   const note = (text, ...buttons) => make("li", { className: "note offer" }, make("span", { text }), make("span", { className: "row" }, ...buttons));
@@ -52,6 +54,11 @@ function drawChecks() {
     !obstacle && omitted.length && note(`The student will not know ${omitted.join(", ")}, of which there is no example.`, leave("Label images", open)),
     drafts.length && note(`${count(drafts.length, "image has", "images have")} a draft, which the student learns only if you accept it.`, leave("Open", () => part().openImage(drafts[0]))),
   ].filter(Boolean));
+  redraw(get("plan-test"), need, () => (!need ? [] : [make("span", { text: need.why }), button(`${need.text} first`, async () => {
+    get("plan").close();
+    if (await labelTest(need.draw)) reopen();
+  }, { className: "main" })]));
+  get("start-training").className = need ? "" : "main";
   get("from").hidden = get("plan-test").hidden = get("start-training").disabled = Boolean(obstacle);
 }
 
@@ -73,13 +80,8 @@ export async function plan(start, minutes = state.choices.minutes) {
   const guesses = album.unsorted && !["off", "failed"].includes(album.teacher.stage) ? `, and from the teacher's guesses for ${count(album.unsorted, "unsorted image")}` : "";
   say(get("from"), `It ${updating ? "keeps its size and settings, and " : ""}learns from ${part()?.learnsFrom(state) ?? count(labels, "label") + guesses}. ${cluster ? `The cluster at ${cluster} trains it.` : "You can keep labelling in the meantime."}`);
   say(get("plan-error"), "");
+  reopen = () => plan(start, minutes);
   drawChecks();
-  const need = wanted(state);
-  fill(get("plan-test"), !need ? [] : [make("span", { text: need.why }), button(`${need.text} first`, async () => {
-    get("plan").close();
-    if (await labelTest(need.draw)) plan(start, minutes);
-  }, { className: "main" })]);
-  get("start-training").className = need ? "" : "main";
   say(get("plan-title"), updating ? `Update student ${shown}` : "Train the student");
   say(get("start-training"), updating ? "Update" : "Train");
   get("plan").showModal();
