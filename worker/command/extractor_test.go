@@ -105,6 +105,21 @@ func TestSecondTeacher(t *testing.T) {
 	}
 }
 
+// A cluster's planner sees only a sample, so the run itself must say which class has no image. Two equal images can only get one of two names.
+func TestARunNamesTheClassWithoutImages(t *testing.T) {
+	photos := album(t, map[string][]byte{"near/0.png": square(t, 0), "far/0.png": square(t, 0)})
+	for labels, want := range map[int]int{0: 1, 2: 0} {
+		_, extractor, _ := looker(t, headJobOn(t, photos, reader(t, "siglip"), labels), mem.New(), `teacher.head.prompt="a {}"`, "batch=2")
+		a, err := extractor.Answers(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if notes := strings.Join(a.Notes, "\n"); strings.Count(notes, "labelled no image as") != want {
+			t.Errorf("with %d labels, the notes are %q", labels, notes)
+		}
+	}
+}
+
 // fullOnce refuses its first write.
 type fullOnce struct {
 	storage.Bucket
