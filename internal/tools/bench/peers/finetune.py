@@ -15,6 +15,7 @@ import timm
 import torch
 from huggingface_hub import snapshot_download
 from safetensors.torch import load_file
+from torch.nn.functional import cross_entropy, one_hot
 from torchvision.datasets import ImageFolder
 from torchvision.transforms import v2
 
@@ -23,6 +24,7 @@ import networks
 
 BATCH = 32
 WARMUP = 0.1
+SMOOTHING = 0.1
 FILES = ["config.json", "model.safetensors"]
 
 
@@ -64,7 +66,7 @@ class FineTuning(harness.Peer):
         torch.manual_seed(seed)
         training, labels, classes = read(train, (size, size) if whole else size * 4 // 3)
         self.load(Path(weights if Path(weights).is_dir() else snapshot_download(weights, allow_patterns=FILES)), len(classes), frozen)
-        self.prior = labels.bincount().log() if balanced else 0
+        self.prior = (labels.bincount() / len(labels)).log() if balanced else None
         crop = v2.Identity() if whole else v2.RandomResizedCrop(size, scale=(0.5, 1))
         view = v2.Compose([crop, v2.RandomHorizontalFlip()])
         ends = self.train(training, labels, view, rate, compiled, (lambda step: step / steps) if steps else timer(began + seconds))
@@ -85,6 +87,12 @@ class FineTuning(harness.Peer):
         batch = torch.stack([view(images[i]) for i in numbers])
         return batch.to(torch.float32, memory_format=torch.channels_last).sub_(self.mean).div_(self.std)
 
+    def loss(self, logits, labels):
+        """With a prior, the labels are smoothed towards it. An even share would make every image look like a rare class once the prior is taken out."""
+        if self.prior is None:
+            return cross_entropy(logits, labels, label_smoothing=SMOOTHING)
+        return cross_entropy(logits + self.prior, (1 - SMOOTHING) * one_hot(labels, len(self.prior)) + SMOOTHING * self.prior.exp())
+
     def train(self, images, labels, view, rate, compiled, progress):
         """Trains until progress, a function of the step, reaches 1. Returns when each step has ended."""
         head = list(self.model.get_classifier().parameters())
@@ -93,8 +101,7 @@ class FineTuning(harness.Peer):
         forward = torch.compile(self.model) if compiled else self.model
         ends = []
         for numbers in batches(len(images)):
-            logits = forward(self.stack(images, numbers, view)) + self.prior
-            torch.nn.functional.cross_entropy(logits, labels[numbers], label_smoothing=0.1).backward()
+            self.loss(forward(self.stack(images, numbers, view)), labels[numbers]).backward()
             if (done := progress(len(ends))) >= 1:
                 return ends
             for group in optimizer.param_groups:
