@@ -318,7 +318,7 @@ bench-torch: ## compare all training steps with PyTorch's (installs it; ARGS='--
 	$(MEASURE) step $(ARGS)
 
 .PHONY: ground
-ground: build ## try the default in many situations against simpler ways, and rewrite the tables (SETS=FOLDER; ARGS=heads, short, long or speeds; resumable)
+ground: build ## try the default in many situations against simpler ways, and rewrite the tables (SETS=FOLDER; ARGS=heads, short, long, speeds or times; resumable)
 	$(MEASURE) ground --sets '$(SETS)' $(ARGS)
 	$(GO) test ./internal/tools/bench -run Pages -update
 

@@ -106,7 +106,7 @@ type attempt struct {
 	Teacher string  `json:"teacher,omitempty"`
 	Pixels  int     `json:"pixels,omitempty"`
 	Steps   int     `json:"steps,omitempty"`
-	MS      float64 `json:"ms,omitempty"`      // that the student takes for an image, on one core of the machine that has trained it
+	MS      float64 `json:"ms,omitempty"`      // that the student takes for an image, on one core of a quiet machine; 0: not timed yet
 	Weights string  `json:"weights,omitempty"` // the start of their SHA-256, which any machine of the kernel class repeats
 	Recipe  string  `json:"recipe,omitempty"`  // the task's fingerprint
 
@@ -136,7 +136,8 @@ type ground struct {
 const groundHelp = `Try the default in many situations, against simpler ways.
 
 The tier heads fits the teachers' heads to cached features. The tier short trains students for two minutes on parts of the sets, and the tier long for ten
-on whole sets. Runs are planned for the speeds in ground.yaml, so a busy or slow machine only takes longer. The word speeds checks these, and needs a quiet one.
+on whole sets. Runs are planned for the speeds in ground.yaml, so a busy or slow machine only takes longer. The word speeds checks these, and
+times measures the milliseconds of the recorded students. Those two need a quiet machine.
 
 A result is kept until its situation, the speeds or the recipe change. To judge a change before you adopt it, give it a name with --trial. That runs only the
 default, and compares it with the recorded one seed by seed.`
@@ -145,8 +146,8 @@ func groundCommand() *cobra.Command {
 	g := ground{peers: contest{keepMemory: true}}
 	var only, ways string
 	cmd := &cobra.Command{
-		Use: "ground {heads|short|long|speeds}...", Short: "Try the default in many situations, against simpler ways (resumable)", Long: groundHelp,
-		Args: cobra.MatchAll(cobra.MinimumNArgs(1), cobra.OnlyValidArgs), ValidArgs: []string{"heads", "short", "long", "speeds"},
+		Use: "ground {heads|short|long|speeds|times}...", Short: "Try the default in many situations, against simpler ways (resumable)", Long: groundHelp,
+		Args: cobra.MatchAll(cobra.MinimumNArgs(1), cobra.OnlyValidArgs), ValidArgs: []string{"heads", "short", "long", "speeds", "times"},
 		Example: "  bench ground heads --sets ~/sets\n  bench ground short --sets ~/sets --only 'update|tiles'\n" +
 			"  bench ground short --sets ~/sets --trial average --with --set=average.decay=0.97",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
@@ -199,6 +200,8 @@ func (g *ground) run(ctx context.Context, tiers []string) (err error) {
 		switch runs := (map[string][]runSituation{"short": g.Short, "long": g.Long})[tier]; {
 		case tier == "speeds":
 			err = g.checkSpeeds(ctx)
+		case tier == "times":
+			err = g.timeStudents(ctx)
 		case tier == "heads" && g.trial != "":
 			err = config.Usagef("--trial is for the tiers short and long; to try other heads, give --results a copy of %s", groundFile)
 		case tier == "heads":

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"hash/crc32"
 	"maps"
-	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -188,10 +187,7 @@ func (g *ground) tryRun(ctx context.Context, r runSituation, a *attempt) error {
 	if err != nil {
 		return err
 	}
-	a.Teacher, a.Pixels, a.Steps, a.Weights, a.Recipe = t.Init.Teacher, t.Init.Size, t.Steps, t.WeightsSHA256[:8], t.Recipe
-	if t.Costs != nil {
-		a.MS = math.Round(10*t.Costs.Student.Milliseconds) / 10
-	}
+	a.Teacher, a.Pixels, a.Steps, a.Weights, a.Recipe = t.Init.Teacher, t.Init.Size, t.Steps, t.weights(), t.Recipe
 	return r.score(ctx, a, t, filepath.Join(folder, wire.StudentFolder), test)
 }
 

@@ -55,6 +55,22 @@ func (all attempts) mean(of func(attempt) float64) float64 {
 
 func (all attempts) score() float64 { return all.mean(func(a attempt) float64 { return a.Score }) }
 
+// marked is the score of one way's attempts, with the mark of an earlier recipe if they are stale.
+func (all attempts) marked() string {
+	if all[0].stale {
+		return tenths(all.score()) + earlier
+	}
+	return tenths(all.score())
+}
+
+// milliseconds returns the mean of the students that have been timed, or 0.
+func (all attempts) milliseconds() float64 {
+	if timed := all.where(func(a attempt) bool { return a.MS > 0 }); len(timed) > 0 {
+		return timed.mean(func(a attempt) float64 { return a.MS })
+	}
+	return 0
+}
+
 // newest returns the attempts of one way that are not stale, or all if there are no others.
 func (all attempts) newest() attempts {
 	if len(all.fresh()) > 0 {
@@ -147,10 +163,7 @@ func (all attempts) runTable() string {
 
 func (all attempts) cells() []string {
 	own := all.by(byDefault).newest()
-	score, seeds, worst, printed, rival := tenths(own.score()), "", "", "", ""
-	if own[0].stale {
-		score += earlier
-	}
+	score, seeds, worst, printed, rival := own.marked(), "", "", "", ""
 	if scores := own.scores(); len(own) > 1 {
 		seeds = tenths(slices.Min(scores)) + " to " + tenths(slices.Max(scores))
 	}
@@ -169,7 +182,7 @@ func (all attempts) cells() []string {
 		rival = tenths(best.score()) + ", " + best[0].Way
 	}
 	return []string{
-		own[0].String(), teacherName(own[0].Teacher), figure("%.0f", own[0].MS), score, seeds, worst, printed, rival, all.lead().String(),
+		own[0].String(), teacherName(own[0].Teacher), figure("%.0f", own.milliseconds()), score, seeds, worst, printed, rival, all.lead().String(),
 		own.fresh().minus(all.by(inPyTorch).fresh()).String(),
 	}
 }

@@ -7,12 +7,14 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"pupil/internal/base/random"
 	"pupil/internal/tools/testfile"
+	"pupil/internal/tools/teststudent"
 )
 
 func must[T any](value T, err error) T {
@@ -119,14 +121,27 @@ func TestCuts(t *testing.T) {
 	}
 }
 
+func TestStudentsAreTimedByTheirWeights(t *testing.T) {
+	g := ground{work: t.TempDir(), file: filepath.Join(t.TempDir(), "ground.jsonl"), only: regexp.MustCompile("")}
+	teststudent.WriteCostly(t, filepath.Join(g.work, "run", "student"), 1)
+	testfile.Write(t, filepath.Join(g.work, "run.json"), []byte(`{"weights_sha256": "0123456789abcdef"}`))
+	here, gone := attempt{Way: byDefault, Seed: 1, Weights: "01234567"}, attempt{Way: byDefault, Seed: 2, Weights: "76543210", MS: 1234}
+	if err := errors.Join(g.keep(here, gone), g.timeStudents(t.Context())); err != nil {
+		t.Fatal(err)
+	}
+	if kept := must(readLines[attempt](g.file)); len(kept) != 2 || kept[0].MS == 0 || kept[1].MS != gone.MS {
+		t.Errorf("the file has %+v", kept)
+	}
+}
+
 func TestTheRowsOfTheGround(t *testing.T) {
 	cats, update, old := situation{"all labels", "cats", false}, situation{"update", "a new class", true}, situation{"all labels", "waste", false}
 	all := attempts{
 		{situation: update, Way: byDefault, Seed: 1, Score: 80, Worst: 60, Recalls: map[string]float64{"old": 60, "new": 100}, Teacher: "dinov2"},
 		{situation: update, Way: oldStudent, Seed: 1, Score: 45, Recalls: map[string]float64{"old": 90, "new": 0}},
 		{situation: update, Way: "fresh run", Seed: 1, Score: 83, Recalls: map[string]float64{"old": 70, "new": 96}},
-		{situation: cats, Way: byDefault, Seed: 1, Score: 90, Worst: 70, MS: 7, Range: []float64{88, 99}},
-		{situation: cats, Way: byDefault, Seed: 2, Score: 92, Worst: 80, Range: []float64{94, 99}, Missed: 2},
+		{situation: cats, Way: byDefault, Seed: 1, Score: 90, Worst: 70, Range: []float64{88, 99}},
+		{situation: cats, Way: byDefault, Seed: 2, Score: 92, Worst: 80, MS: 7, Range: []float64{94, 99}, Missed: 2},
 		{situation: cats, Way: "no teacher", Seed: 2, Score: 90.9},
 		{situation: cats, Way: "no teacher", Seed: 1, Score: 89.1},
 		{situation: cats, Way: inPyTorch, Seed: 1, Score: 88},

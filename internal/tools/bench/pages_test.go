@@ -39,11 +39,12 @@ func TestPages(t *testing.T) {
 	shown := results(all).on(shownMachines["classes"])
 	page("docs/benchmarks.md", "clusters", results(all).clusters())
 	page("docs/results.md", "best", shown.models())
-	page("README.md", "results", results(all).headlines(t))
 
 	ground, listed := attempts(must(readLines[attempt](root+groundFile))), must(readSituations())
-	page("docs/results.md", "short", must(listed.at(listed.Short, ground, os.DirFS(root))).runTables())
-	page("docs/results.md", "long", must(listed.at(listed.Long, ground, os.DirFS(root))).runTables())
+	short, long := must(listed.at(listed.Short, ground, os.DirFS(root))), must(listed.at(listed.Long, ground, os.DirFS(root)))
+	page("README.md", "results", headlines(t, slices.Concat(short, long), all))
+	page("docs/results.md", "short", short.runTables())
+	page("docs/results.md", "long", long.runTables())
 	page("docs/defaults.md", "heads", ground.heads().regrets())
 	page("docs/defaults.md", "terms", ground.heads().headTable())
 
@@ -165,30 +166,33 @@ func (all results) models() string {
 	return table(rows)
 }
 
-func (all results) headlines(t *testing.T) string {
-	rows := [][]string{{"task", "given", "minutes", "score", "ms per image", "without a teacher", "elsewhere"}}
-	labelled := func(task, dataset string, minutes float64, model string) subject {
-		return subject{Task: task, Dataset: dataset, Given: "all labels", Minutes: minutes, Model: model}
-	}
+// headlines is the README's table. It has the ground's rows for classes, and single runs for boxes.
+func headlines(t *testing.T, ground attempts, all results) string {
+	rows := [][]string{{"task", "given", "minutes", "score", "ms per image", "for comparison"}}
 	for _, h := range []struct {
-		title string
-		subject
+		title, given, situation string
+		minutes                 int
+		way, label              string
 	}{
-		{"12 breeds of cats", subject{Task: "classes", Dataset: "cats", Given: "10 labels per class", Minutes: 5}},
-		{"6 kinds of waste", labelled("classes", "waste", 5, "")},
-		{"49 models of car: the student", labelled("classes", "cars", 10, job.BestStudent)},
-		{"the cascade of `--best`", labelled("classes", "cars", 10, job.BestCascade)},
-		{"the teacher", labelled("classes", "cars", 10, job.BestTeacher)},
-		{"102 flowers: the student", labelled("classes", "flowers", 10, job.BestStudent)},
-		{"the cascade of `--best`", labelled("classes", "flowers", 10, job.BestCascade)},
-		{"boxes of sea animals", labelled("boxes", "aquarium", 20, "")},
-		{"boxes of wild animals", subject{Task: "boxes", Dataset: "wild animals", Given: "four names", Minutes: 20}},
+		{"12 breeds of cats", "10 labels per class", "few labels: cats", shortMinutes, "labels alone", "from these labels alone"},
+		{"12 breeds of cats", "all labels", "whole set: cats", longMinutes, inPyTorch, "by PyTorch"},
+		{"6 kinds of waste", "all labels", "whole set: waste", longMinutes, inPyTorch, "by PyTorch"},
+		{"81 groceries", "all labels", "whole set: groceries", longMinutes, inPyTorch, "by PyTorch"},
+		{"defects in tiles", "all labels", "whole set: tiles", longMinutes, inPyTorch, "by PyTorch"},
 	} {
-		r := all.on(shownMachines[h.Task]).of(h.subject)
-		if r.Score == "" {
-			t.Errorf("there is no result for %+v", h)
+		row := ground.where(func(a attempt) bool { return a.String() == h.situation })
+		own, other := row.by(byDefault).newest(), row.by(h.way).newest()
+		if len(own) == 0 || len(other) == 0 {
+			t.Fatalf("the ground lacks a result for %+v", h)
 		}
-		rows = append(rows, []string{h.title, r.Given, fmt.Sprint(math.Round(r.Seconds / 60)), r.Score, figure("%.0f", r.MS), all.untaught(r), all.elsewhere(r)})
+		rows = append(rows, []string{h.title, h.given, fmt.Sprint(h.minutes), own.marked(), figure("%.0f", own.milliseconds()), other.marked() + " " + h.label})
+	}
+	for _, h := range [][3]string{{"boxes of sea animals", "aquarium", "all labels"}, {"boxes of wild animals", "wild animals", "four names"}} {
+		r := all.on(shownMachines["boxes"]).of(subject{Task: "boxes", Dataset: h[1], Given: h[2], Minutes: 20})
+		if r.Score == "" {
+			t.Errorf("there is no result for %q", h)
+		}
+		rows = append(rows, []string{h[0], r.Given, fmt.Sprint(math.Round(r.Seconds / 60)), r.Score, figure("%.0f", r.MS), all.elsewhere(r)})
 	}
 	return table(rows)
 }

@@ -98,23 +98,31 @@ func resident(root int) (sum int) {
 
 func (t training) task() string { return cmp.Or(t.Init.Task, "classes") }
 
+// weights returns the start of their SHA-256.
+func (t training) weights() string { return fmt.Sprintf("%.8s", t.WeightsSHA256) }
+
 // epochs returns those that were made, which are fewer than planned after a cooldown.
 func (t training) epochs() float64 { return float64(t.Steps) / float64(t.Init.Train/t.Init.Batch) }
 
 // remember returns the result in a JSON file, or measures and saves it.
 func remember[T any](file string, measure func() (T, error)) (result T, err error) {
-	data, err := os.ReadFile(file)
-	if err == nil {
-		err = json.Unmarshal(data, &result)
-	}
-	if !errors.Is(err, fs.ErrNotExist) {
+	if result, err = readJSON[T](file); !errors.Is(err, fs.ErrNotExist) {
 		return result, err
 	}
 	if result, err = measure(); err != nil {
 		return result, err
 	}
-	if data, err = json.Marshal(result); err != nil {
+	data, err := json.Marshal(result)
+	if err != nil {
 		return result, err
 	}
 	return result, os.WriteFile(file, data, 0o644)
+}
+
+func readJSON[T any](file string) (value T, err error) {
+	data, err := os.ReadFile(file)
+	if err == nil {
+		err = json.Unmarshal(data, &value)
+	}
+	return value, err
 }
