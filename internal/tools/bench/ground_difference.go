@@ -22,6 +22,15 @@ func (all attempts) minus(others attempts) (d difference) {
 	return d
 }
 
+// ahead is minus for two ways with the same seeds. If one has more, a few pairs could contradict the means, so it is the difference of those.
+func (all attempts) ahead(others attempts) difference {
+	pairs := all.minus(others)
+	if len(pairs) > 0 && len(pairs) < max(len(all), len(others)) {
+		return difference{all.score() - others.score()}
+	}
+	return pairs
+}
+
 func (all attempts) scores() (scores []float64) {
 	for _, a := range all {
 		scores = append(scores, a.Score)

@@ -92,7 +92,7 @@ func (all attempts) rival() attempts {
 }
 
 // lead is by how many points the default of a row is ahead of its rival.
-func (all attempts) lead() difference { return all.by(byDefault).newest().minus(all.rival()) }
+func (all attempts) lead() difference { return all.by(byDefault).newest().ahead(all.rival()) }
 
 // regret is by how many points it is behind. Being ahead makes up for nothing.
 func (all attempts) regret() float64 { return max(0, -mean(all.lead())) }
@@ -183,7 +183,7 @@ func (all attempts) cells() []string {
 	}
 	return []string{
 		own[0].String(), teacherName(own[0].Teacher), figure("%.0f", own.milliseconds()), score, seeds, worst, printed, rival, all.lead().String(),
-		own.fresh().minus(all.by(inPyTorch).fresh()).String(),
+		own.fresh().ahead(all.by(inPyTorch).fresh()).String(),
 	}
 }
 

@@ -152,7 +152,7 @@ func TestTheRowsOfTheGround(t *testing.T) {
 	}
 	got := all.runTables() + all.by("no teacher").renamed().gains(all.by(byDefault).fresh())
 	for _, want := range []string{
-		"| all labels: cats | none | 7 | 91.0 | 90.0 to 92.0 | 75 | 94 to 99, **missed by 2** | 90.0, no teacher | +1.0 ± 1.3 | +2.0 |",
+		"| all labels: cats | none | 7 | 91.0 | 90.0 to 92.0 | 75 | 94 to 99, **missed by 2** | 90.0, no teacher | +1.0 ± 1.3 | +3.0 |",
 		"| all labels: waste | none | | 70.0† | | 0 | | 79.0, no teacher | -9.0 | |\n| **kept apart** |",
 		"| update: a new class | DINOv2 | | 80.0 | | 60; an old one loses 10 | | 83.0, fresh run | -3.0 | |",
 		"| used for tuning | 1 | 0.00 | 0 | 0.0 (all labels: cats) | 1.4 |",
