@@ -182,10 +182,14 @@ func headlines(t *testing.T, ground attempts, all results) string {
 	} {
 		row := ground.where(func(a attempt) bool { return a.String() == h.situation })
 		own, other := row.by(byDefault).newest(), row.by(h.way).newest()
-		if len(own) == 0 || len(other) == 0 {
+		if len(own) == 0 {
 			t.Fatalf("the ground lacks a result for %+v", h)
 		}
-		rows = append(rows, []string{h.title, h.given, fmt.Sprint(h.minutes), own.marked(), figure("%.0f", own.milliseconds()), other.marked() + " " + h.label})
+		comparison := ""
+		if len(other) > 0 {
+			comparison = other.marked() + " " + h.label
+		}
+		rows = append(rows, []string{h.title, h.given, fmt.Sprint(h.minutes), own.marked(), figure("%.0f", own.milliseconds()), comparison})
 	}
 	for _, h := range [][3]string{{"boxes of sea animals", "aquarium", "all labels"}, {"boxes of wild animals", "wild animals", "four names"}} {
 		r := all.on(shownMachines["boxes"]).of(subject{Task: "boxes", Dataset: h[1], Given: h[2], Minutes: 20})
