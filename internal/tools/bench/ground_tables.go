@@ -111,7 +111,9 @@ func (all attempts) regrets() string {
 			if regrets = append(regrets, row.regret()); row.regret() > 2 {
 				over++
 			}
-			if own := row.by(byDefault); len(own) > 1 {
+		}
+		for _, own := range all.fresh().by(byDefault).rows() { // The seeds need no rival.
+			if own[0].Apart == apart && len(own) > 1 {
 				variances = append(variances, own.variance())
 			}
 		}

@@ -174,7 +174,7 @@ func headlines(t *testing.T, ground attempts, all results) string {
 		minutes                 int
 		way, label              string
 	}{
-		{"12 breeds of cats", "10 labels per class", "few labels: cats", shortMinutes, "labels alone", "from these labels alone"},
+		{"12 breeds of cats", "10 labels per class, and unlabelled images", "few labels: cats", shortMinutes, "labels alone", "from these labels alone"},
 		{"12 breeds of cats", "all labels", "whole set: cats", longMinutes, inPyTorch, "by PyTorch"},
 		{"6 kinds of waste", "all labels", "whole set: waste", longMinutes, inPyTorch, "by PyTorch"},
 		{"81 groceries", "all labels", "whole set: groceries", longMinutes, inPyTorch, "by PyTorch"},
