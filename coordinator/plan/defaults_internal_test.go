@@ -111,6 +111,21 @@ func TestNoDownloadWithoutTime(t *testing.T) {
 	}
 }
 
+// The ground's plans must be the same before and after a download, which a user's plan avoids when time is short.
+func TestScriptedSpeedsIgnoreWhatIsDownloaded(t *testing.T) {
+	for _, scripted := range []bool{false, true} {
+		hub, m := testhub.Use(t), newStages(t, Config{Speeds: &Speeds{Cores: 2}}).count(30, 30)
+		if scripted {
+			m.planner = newPlanner(m.Config, m.work, newScriptedMachine)
+		}
+		r := race{selector: &selector{planner: m.planner, until: 0.2}, draft: m.d, field: []*contender{{trial: &wire.Look{Seen: 60, Seconds: 0.06}}}}
+		err := r.enterRival(t.Context())
+		if asked := len(hub.Requests()) > 0; err != nil || asked != scripted {
+			t.Errorf("scripted is %t, and the hub was asked: %t, error %v", scripted, asked, err)
+		}
+	}
+}
+
 func TestTimeoutOfDefaultModels(t *testing.T) {
 	hub := testhub.Use(t)
 	hub.Inject(func(_ http.ResponseWriter, r *http.Request, _ http.Handler) { <-r.Context().Done() })

@@ -61,6 +61,7 @@ type speed struct {
 	deferred bool // planning extracts features only from a sample, and leaves the rest to the run
 	uploads  bool // a model must be sent to the executor before it can be tried
 	measured bool // the run's own machines have been timed
+	stocked  bool // it plans as if every stock teacher had been downloaded
 }
 
 // speedOf is the speed of a machine with some cores and some bytes of memory and cache, which plans for the machines of a Config.

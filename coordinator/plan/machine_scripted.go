@@ -37,7 +37,8 @@ func (s Speeds) view(m *recipe.Model, size int) float64 {
 	return each * float64(m.MultiplyAdds) * scale * scale
 }
 
-// scriptedMachine computes on this machine, but its clock goes by Speeds. Neither the real time nor the feature cache affects its plans.
+// scriptedMachine computes on this machine, but its clock goes by Speeds. Its plans depend neither on the real time, nor on what the caches of features and
+// models hold.
 type scriptedMachine struct {
 	localMachine
 	elapsed float64        // seconds
@@ -46,7 +47,9 @@ type scriptedMachine struct {
 
 func newScriptedMachine(r request) (machine, speed) {
 	const memory, cache = 16 << 30, 10 << 30
-	return &scriptedMachine{request: r, seen: map[string]int{}}, speedOf(r.Config, r.Speeds.Cores, memory, cache)
+	s := speedOf(r.Config, r.Speeds.Cores, memory, cache)
+	s.stocked = true
+	return &scriptedMachine{request: r, seen: map[string]int{}}, s
 }
 
 func (s *scriptedMachine) now() time.Time {

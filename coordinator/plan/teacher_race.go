@@ -283,7 +283,7 @@ func (r *race) expect(ctx context.Context) (each float64, left allowance) {
 	)
 	first := r.field[0].trial
 	each, left = pace(first), r.left()
-	if speed := r.executor.speed(); !stock.SigLIP.Cached(ctx) || speed.uploads {
+	if speed := r.executor.speed(); !speed.stocked && !stock.SigLIP.Cached(ctx) || speed.uploads {
 		if left.minutes -= loading / speed.speedup; each == 0 || first.Seen-first.Cached < timed {
 			each = max(each, usualPace/speed.whole())
 		}
