@@ -12,6 +12,7 @@ import (
 
 	"pupil/coordinator/plan/recipe"
 	"pupil/internal/base/disk"
+	"pupil/internal/data/matters"
 	"pupil/internal/job/wire"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
@@ -122,6 +123,28 @@ func TestScriptedSpeedsIgnoreWhatIsDownloaded(t *testing.T) {
 		err := r.enterRival(t.Context())
 		if asked := len(hub.Requests()) > 0; err != nil || asked != scripted {
 			t.Errorf("scripted is %t, and the hub was asked: %t, error %v", scripted, asked, err)
+		}
+	}
+}
+
+func TestATeacherNeedsALargerLeadWhereEdgesMatter(t *testing.T) {
+	for name, c := range map[string]struct {
+		matters  matters.Set
+		named    string
+		accuracy float64 // of the teacher, beside an untrained student with 0.65
+		teaches  bool
+	}{
+		"a fair teacher":        {accuracy: 0.77, teaches: true},
+		"the same, for edges":   {matters: matters.Edges, accuracy: 0.77},
+		"a good one":            {matters: matters.Edges, accuracy: 0.85, teaches: true},
+		"one that a user names": {matters: matters.Edges, named: "teacher", accuracy: 0.77, teaches: true},
+	} {
+		m := packed(t, Config{Pictures: album(t, map[string][2]int{"good": {0, 20}, "defective": {20, 40}}), Teacher: None})
+		m.Inclusive, m.Teacher, m.d.views.Matters = true, c.named, c.matters
+		winner := &contender{model: &recipe.Model{}, trial: &wire.Look{Accuracy: c.accuracy}}
+		r := race{selector: m.selector(), draft: m.d, untrained: &contender{trial: &wire.Look{Accuracy: 0.65}}}
+		if got := r.weigh(winner); (got.model != nil) != c.teaches || got.distils != c.teaches {
+			t.Errorf("%s: the teaching is %+v", name, got)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"pupil/coordinator/plan/threshold"
 	"pupil/internal/base/plural"
+	"pupil/internal/data/matters"
 	"pupil/internal/data/site"
 	"pupil/internal/job/wire"
 	"pupil/internal/net/blockwise"
@@ -105,12 +106,6 @@ func (c *contender) margin(other *contender) float64 {
 		return p * (1 - p) / float64(max(1, c.trial.Tried))
 	}
 	return 2 * math.Sqrt(variance(c)+variance(other))
-}
-
-// lead is how far a teacher is from being weak, in accuracy. Fine-tuning will improve on the untrained student, so a teacher that is not clearly ahead of it
-// would hold the student back.
-func (c *contender) lead(untrained *contender) float64 {
-	return threshold.WeakErrors*(1-untrained.accuracy()) - (1 - c.accuracy())
 }
 
 // labelledIn counts the labelled images that a trial has seen.
@@ -314,10 +309,20 @@ func (r *race) remaining() []*contender {
 	return slices.DeleteFunc(slices.Clone(r.field), func(c *contender) bool { return c.out })
 }
 
+// lead is how far a teacher is from being weak, in accuracy. Fine-tuning will improve on the untrained student, so a teacher that is not clearly ahead of it
+// would hold the student back.
+func (r *race) lead(c *contender) float64 {
+	share := threshold.WeakErrors
+	if r.optional(r.draft) && r.draft.views.Matters.Any(matters.Edges) {
+		share = threshold.WeakErrorsInDetail
+	}
+	return share*(1-r.untrained.accuracy()) - (1 - c.accuracy())
+}
+
 // undecided reports whether a larger sample could change the winner, or whether that counts as weak.
 func (r *race) undecided() bool {
 	leader := r.leader()
-	return len(r.remaining()) > 1 && !leader.unbeatable() || r.untrained != nil && leader.exam == nil && math.Abs(leader.lead(r.untrained)) < leader.margin(r.untrained)/2
+	return len(r.remaining()) > 1 && !leader.unbeatable() || r.untrained != nil && leader.exam == nil && math.Abs(r.lead(leader)) < leader.margin(r.untrained)/2
 }
 
 // affords reports whether a round on so many images leaves the winner enough time.
@@ -376,7 +381,7 @@ func (r *race) weigh(winner *contender) teaching {
 	if r.untrained == nil {
 		return t
 	}
-	t.weak = winner.lead(r.untrained) < 0
+	t.weak = r.lead(winner) < 0
 	t.distils = !t.weak
 	found := fmt.Sprintf("the teacher's features reach %s and the untrained student's %s", figure(winner.trial), figure(r.untrained.trial))
 	switch {

@@ -16,6 +16,8 @@ const (
 	RivalGain = 0.02
 	// A teacher is weak if it makes more than this share of the untrained student's errors.
 	WeakErrors = 0.75
+	// The same for a teacher that the job can do without, where edges matter. The student then has more pixels than the teacher, and trains its early stages.
+	WeakErrorsInDetail = 0.5 // See docs/defaults.md.
 	// The labels of each class up to which SigLIP also reads the folders' names.
 	FewLabels = 20 // See docs/few-labels.md.
 	// The images that a class without labels must get from its name, unless the mean class has under this many times as many.
