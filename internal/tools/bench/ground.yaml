@@ -1,7 +1,7 @@
 # The situations of the proving ground. docs/results.md says how to read their rows, and where the sets are from.
 #
 # A word that begins with @ is a folder: one of those below, or else a path in the folder of sets. A situation that is kept apart must not be looked at while
-# a default is chosen.
+# a default is chosen. The skin's folder train needs a table with the columns file, diagnosis and lesion.
 
 # Every run is planned for these speeds, which are those of two cores of the Zen 3. `bench ground speeds` checks them.
 speeds: {cores: 2, image: 0.005, loading: 1, transformer: 6.5e-12, convolution: 1.7e-11, weight: 2.1e-8}
@@ -95,10 +95,10 @@ short:
 
 # The users' scale. PyTorch's step is the seconds that it takes on the machine of the speeds, and is what is timed here.
 long:
-  - {kind: whole set, name: cats, train: "@cats/train", test: cats/test, ways: *alone, pytorch: &usual {size: 224, frozen: 3, step: 0.51}, timed: true}
-  - {kind: whole set, name: waste, train: "@trash/train", test: trash/test, ways: *alone, pytorch: *usual}
-  - {kind: whole set, name: tiles, train: *tiles, test: tiles/test, judged: AUC, pytorch: {size: 320, frozen: 1, whole: true, step: 1.55}, ways: *alone, timed: true}
+  - {kind: whole set, name: cats, train: "@cats/train", test: cats/test, pytorch: &usual {size: 224, frozen: 3, step: 0.51}, timed: true}
+  - {kind: whole set, name: waste, train: "@trash/train", test: trash/test, pytorch: *usual}
+  - {kind: whole set, name: tiles, train: *tiles, test: tiles/test, judged: AUC, pytorch: {size: 320, frozen: 1, whole: true, step: 1.55}, timed: true}
   - {kind: whole set, name: tiles with a recall, train: '@tiles/train --groups (T\d+)_ --min-recall defective=0.8', test: tiles/test, judged: AUC}
-  - {kind: whole set, name: groceries, train: "@grocery/train", test: grocery/test, ways: *alone, pytorch: *usual, apart: true}
-  - {kind: whole set, name: skin by lesion, train: *skin, test: skin/vidir_modern/test, judged: mean recall, ways: *alone, pytorch: *usual, apart: true}
-  - {kind: whole set, name: flowers, train: "@flowers102/train", test: flowers102/valid, ways: *alone, pytorch: *usual, apart: true}
+  - {kind: whole set, name: groceries, train: "@grocery/train", test: grocery/test, pytorch: *usual, apart: true}
+  - {kind: whole set, name: skin by lesion, train: *skin, test: skin/vidir_modern/test, judged: mean recall, pytorch: *usual, apart: true}
+  - {kind: whole set, name: flowers, train: "@flowers102/train", test: flowers102/valid, pytorch: *usual, apart: true}

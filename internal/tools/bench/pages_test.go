@@ -178,6 +178,7 @@ func headlines(t *testing.T, ground attempts, all results) string {
 		{"12 breeds of cats", "all labels", "whole set: cats", longMinutes, inPyTorch, "by PyTorch"},
 		{"6 kinds of waste", "all labels", "whole set: waste", longMinutes, inPyTorch, "by PyTorch"},
 		{"81 groceries", "all labels", "whole set: groceries", longMinutes, inPyTorch, "by PyTorch"},
+		{"102 flowers", "all labels", "whole set: flowers", longMinutes, inPyTorch, "by PyTorch"},
 		{"defects in tiles", "all labels", "whole set: tiles", longMinutes, inPyTorch, "by PyTorch"},
 	} {
 		row := ground.where(func(a attempt) bool { return a.String() == h.situation })
