@@ -50,6 +50,7 @@ func (c cut) link(from, to string) error {
 	if err != nil {
 		return err
 	}
+	classes = slices.DeleteFunc(classes, func(entry os.DirEntry) bool { return entry.Type().IsRegular() }) // A table may stand beside the folders.
 	for _, class := range classes[:min(len(classes), cmp.Or(c.Classes, len(classes)))] {
 		if c.Only != "" && class.Name() != c.Only || class.Name() == c.Without {
 			continue

@@ -92,6 +92,7 @@ func TestCuts(t *testing.T) {
 	for i := range 30 {
 		testfile.Write(t, filepath.Join(g.sets, "pets", []string{"cat", "dog", "eel"}[i%3], fmt.Sprint(i, ".jpg")), fmt.Append(nil, i))
 	}
+	testfile.Write(t, filepath.Join(g.sets, "pets", "breeds.csv"), []byte("file,breed"))
 	g.Folders = map[string][]cut{
 		"few":     {{From: "pets", Each: 2}},
 		"others":  {{From: "pets", Skip: 2, Unlabelled: true}},
