@@ -24,6 +24,10 @@ func (p *Project) modelInUse(number int) (model, folder string) {
 		return job.BestCascade, folder
 	case has(weights.ConfigFile) && has("head.safetensors"):
 		return job.BestTeacher, folder
+	case has(weights.ConfigFile) && has(cascade.QuickFile):
+		return job.BestQuick, folder
+	case !has(weights.ConfigFile) && isThere(p.training(number, runFolder, cascade.QuickFile)):
+		return job.BestQuick, p.training(number, runFolder)
 	}
 	return job.BestStudent, p.training(number, runFolder, wire.StudentFolder)
 }
@@ -39,7 +43,7 @@ func (s *Studio) chooseModel(w http.ResponseWriter, r *http.Request) (any, error
 		return nil, err
 	}
 	if !slices.Contains(job.BestValues(), model) {
-		return nil, refuse("the model must be student, cascade or teacher, not %.40q", model)
+		return nil, refuse("the model must be quick, student, cascade or teacher, not %.40q", model)
 	}
 	s.choosing.Lock()
 	defer s.choosing.Unlock()

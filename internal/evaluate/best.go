@@ -20,7 +20,7 @@ import (
 	"pupil/internal/teach/dryrun"
 )
 
-// This file compares the models that a run can deliver: its student, its teacher with a head, and a cascade of the two.
+// This file compares the models that a run can deliver: its student, alone or after a quick student, its teacher with a head, and a cascade of them.
 
 // clearLead is the teacher's lead from which a run shows the choice unasked.
 const clearLead = 0.03
@@ -36,6 +36,9 @@ type contest struct {
 	teacher *model.Model       // nil: the run has none that can be delivered
 	head    *model.Classifier  // on that teacher alone; it has learned no held-out image
 	held    []pair             // the held-out images, for classes
+
+	quick  *quickTrial // nil: the run has no quick student
+	staged bool        // Its cascade has the quick student too.
 }
 
 // pair is an image with the outputs of both networks. Its Teacher is set whatever the threshold.
@@ -56,33 +59,63 @@ func truths(pairs []pair) (classes []int) {
 	return classes
 }
 
-// chooseBest adds the choice to a report, if the job asks for it or the teacher is clearly ahead. It writes the chosen model if the job asks for that.
+// chooseBest adds the choice to a report, if the job asks for it, has a quick student, or has a teacher that is clearly ahead. It writes the chosen model if the
+// job asks for that.
 func (e *evaluation) chooseBest(ctx context.Context, final, measured *model.Model, r *Report) error {
 	v := e.job.Spec.Evaluate
 	c := &contest{evaluation: e, final: final, measured: measured, options: cascade.Options{Limit: cascade.Cost{Milliseconds: v.MaxMS, Megabytes: v.MaxMB}}}
+	unquickened, err := c.keepQuick(ctx)
+	if err != nil {
+		return fmt.Errorf("make the quick student: %w", err)
+	}
 	obstacle := e.undeliverable(measured)
-	if v.Best == "" && (obstacle != "" || !teacherLeads(r)) {
+	taught := obstacle == "" && (v.Best != "" || teacherLeads(r))
+	if v.Best == "" && !taught && c.quick == nil {
 		return nil
 	}
+	if err := c.offer(ctx, r, taught); err != nil {
+		return err
+	}
+	if r.Choice = &c.choice; !taught && c.quick == nil {
+		c.choice.Reason = obstacle
+	}
+	switch missing := c.choice.Offer(v.Best) == nil; {
+	case v.Best == "" && c.quick != nil:
+		return c.standForQuick(ctx)
+	case v.Best == "":
+		return nil
+	case v.Best == job.BestQuick && missing:
+		return usage.Errorf("the run cannot deliver a quick student: %s; to choose among its other models, use `pupil eval RUN --best`", unquickened)
+	case v.Best != job.BestAuto && missing:
+		return usage.Errorf("the run cannot deliver a %s: %s; to choose among its other models, use `pupil eval RUN --best`", v.Best,
+			cmp.Or(obstacle, fmt.Sprintf("that takes classes, and %d held-out images to set its threshold", cascade.LeastImages)))
+	case v.Best != job.BestAuto:
+		c.choice.Chosen, c.choice.Reason = v.Best, "it was asked for"
+	}
+	if err := c.deliver(ctx); err != nil {
+		return fmt.Errorf("write %s: %w", wire.BestFolder, err)
+	}
+	return nil
+}
+
+// offer makes an offer of each model, and chooses one. The teacher counts only if the run is taught.
+func (c *contest) offer(ctx context.Context, r *Report, taught bool) error {
 	c.options.Student = cascade.Cost{Milliseconds: r.Costs.Student.Milliseconds, Megabytes: r.Costs.Student.Megabytes}
-	c.choice = wire.Choice{Models: []wire.Offer{offerOf(job.BestStudent, c.options.Student)}, Chosen: job.BestStudent, Reason: obstacle}
-	if obstacle == "" {
+	c.choice = wire.Choice{Models: []wire.Offer{offerOf(job.BestStudent, c.options.Student)}, Chosen: job.BestStudent}
+	if taught {
 		if err := c.compare(ctx, r); err != nil {
 			return fmt.Errorf("compare the student with its teacher: %w", err)
 		}
 		c.choice.Chosen, c.choice.Reason = c.options.Choose()
 	}
-	if r.Choice = &c.choice; v.Best == "" {
+	if c.quick == nil {
 		return nil
 	}
-	if v.Best != job.BestAuto && c.choice.Offer(v.Best) == nil {
-		return usage.Errorf("the run cannot deliver a %s: %s; to choose among its other models, use `pupil eval RUN --best`", v.Best,
-			cmp.Or(obstacle, fmt.Sprintf("that takes classes, and %d held-out images to set its threshold", cascade.LeastImages)))
-	} else if v.Best != job.BestAuto {
-		c.choice.Chosen, c.choice.Reason = v.Best, "it was asked for"
+	if err := c.offerQuick(); err != nil {
+		return fmt.Errorf("time the quick student: %w", err)
 	}
-	if err := c.deliver(ctx); err != nil {
-		return fmt.Errorf("write %s: %w", wire.BestFolder, err)
+	if c.choice.Chosen == job.BestStudent {
+		c.choice.Chosen, c.choice.Reason = c.options.WithoutTeacher()
 	}
 	return nil
 }
@@ -228,23 +261,37 @@ func (c *contest) familiarShare(ctx context.Context, threshold float64) (*float6
 
 // scored adds the figure that a threshold gives on some held-out images. It is an accuracy if all have labels, and otherwise the agreement with the teacher.
 func (c *contest) scored(o wire.Offer, held []pair, threshold float64) wire.Offer {
-	right, labelled := make([]float64, len(held)), !slices.ContainsFunc(held, func(p pair) bool { return p.Label < 0 })
-	for i, p := range held {
+	var answers, teachers []int
+	for _, p := range held {
 		answer := p.student
 		if p.Gap < threshold {
 			answer = p.teacher
 		}
-		if labelled && answer == p.Label || !labelled && answer == p.teacher {
-			right[i] = 1
-		}
+		answers, teachers = append(answers, answer), append(teachers, p.teacher)
 	}
-	if labelled && c.job.Spec.AimsAtRecall() {
-		o.MeanRecall = new(frequency.Mean(right, truths(held), true))
-	}
-	if share := new(frequency.Mean(right, truths(held), false)); labelled {
-		o.Accuracy = share
+	if slices.ContainsFunc(held, func(p pair) bool { return p.Label < 0 }) {
+		o.Agreement = new(frequency.Mean(matches(answers, teachers), truths(held), false))
 	} else {
-		o.Agreement = share
+		c.rate(&o, answers, truths(held))
 	}
 	return o
+}
+
+// rate gives an offer the accuracy of some answers.
+func (c *contest) rate(o *wire.Offer, answers, labels []int) {
+	right := matches(answers, labels)
+	if o.Accuracy = new(frequency.Mean(right, labels, false)); c.job.Spec.AimsAtRecall() {
+		o.MeanRecall = new(frequency.Mean(right, labels, true))
+	}
+}
+
+// matches has 1 where two lists agree, and 0 elsewhere.
+func matches(a, b []int) []float64 {
+	same := make([]float64, len(a))
+	for i := range a {
+		if a[i] == b[i] {
+			same[i] = 1
+		}
+	}
+	return same
 }

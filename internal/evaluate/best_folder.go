@@ -23,7 +23,7 @@ import (
 // deliver replaces the model in the run's wire.BestFolder. Its config.json goes first and comes last, so a cascade never opens as its student alone.
 func (c *contest) deliver(ctx context.Context) (err error) {
 	var h *model.Head
-	if c.choice.Chosen != job.BestStudent {
+	if c.choice.Chosen != job.BestStudent && c.choice.Chosen != job.BestQuick {
 		if h, err = c.finalHead(ctx); err != nil {
 			return err
 		}
@@ -40,7 +40,7 @@ func (c *contest) deliver(ctx context.Context) (err error) {
 		}
 	}
 	behind := cascade.TeacherFolder + "/"
-	for _, name := range slices.Concat([]string{nn.ConfigFile, cascade.File, drift.File, model.HeadFile, behind + nn.ConfigFile, behind + nn.WeightsFile, behind + model.HeadFile}, files) {
+	for _, name := range slices.Concat([]string{nn.ConfigFile, cascade.File, cascade.QuickFile, drift.File, model.HeadFile, behind + nn.ConfigFile, behind + nn.WeightsFile, behind + model.HeadFile}, files) {
 		if err := to.Delete(ctx, name); err != nil && !errors.Is(err, storage.ErrNotFound) {
 			return err
 		}
@@ -62,6 +62,11 @@ func (c *contest) deliver(ctx context.Context) (err error) {
 	}
 	if c.choice.Chosen == job.BestCascade {
 		if err := c.writeCascade(ctx, to, h); err != nil {
+			return err
+		}
+	}
+	if c.choice.Chosen == job.BestQuick || c.choice.Chosen == job.BestCascade && c.staged {
+		if err := c.final.SaveQuick(ctx, to, c.quick.Quick); err != nil {
 			return err
 		}
 	}

@@ -27,20 +27,7 @@ func (e *evaluation) keepSites(ctx context.Context, final *model.Model) error {
 	if err != nil || c == nil {
 		return err
 	}
-	names := e.job.Spec.Dataset.SiteNames()
-	numbers, err := site.Numbers(ctx, e.job.Data, names)
-	if err != nil {
-		return err
-	}
-	var sites []vector.Rows
-	for _, members := range subset.ByClass(numbers, 1+len(names)) {
-		rows, err := e.siteFeatures(ctx, &model.Predictor{Model: final, Classifier: c}, members)
-		if err != nil {
-			return fmt.Errorf("compute the training images' features: %w", err)
-		}
-		sites = append(sites, rows)
-	}
-	reference, err := e.tolerateReduction(ctx, &model.Predictor{Model: final, Classifier: c}, drift.Fit(sites...))
+	reference, err := e.siteReference(ctx, &model.Predictor{Model: final, Classifier: c})
 	if err != nil {
 		return fmt.Errorf("compute the training images' features: %w", err)
 	}
@@ -48,6 +35,24 @@ func (e *evaluation) keepSites(ctx context.Context, final *model.Model) error {
 		c.Head = nil
 	}
 	return final.SaveSites(ctx, reference, c.Head)
+}
+
+// siteReference fits a reference to a network's features. It is nil if the images are too few.
+func (e *evaluation) siteReference(ctx context.Context, p *model.Predictor) (*drift.Reference, error) {
+	names := e.job.Spec.Dataset.SiteNames()
+	numbers, err := site.Numbers(ctx, e.job.Data, names)
+	if err != nil {
+		return nil, err
+	}
+	var sites []vector.Rows
+	for _, members := range subset.ByClass(numbers, 1+len(names)) {
+		rows, err := e.siteFeatures(ctx, p, members)
+		if err != nil {
+			return nil, err
+		}
+		sites = append(sites, rows)
+	}
+	return e.tolerateReduction(ctx, p, drift.Fit(sites...))
 }
 
 // tolerateReduction keeps large photographs from counting as another site than their own packed copies, which are a little softer. It learns the

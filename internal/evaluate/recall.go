@@ -19,7 +19,7 @@ func (e *evaluation) operate(ctx context.Context, student *model.Model, r *Repor
 		return err
 	}
 	models := []*model.Model{student}
-	if r.Choice != nil && r.Choice.Folder != "" {
+	if r.Choice != nil && e.job.Spec.Evaluate.Best != "" {
 		best, err := model.Load(ctx, storage.Prefix(e.Run, wire.BestFolder))
 		if err != nil {
 			return err

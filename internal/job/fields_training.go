@@ -424,6 +424,10 @@ func runFields() []Field {
 			Meaning: "Images per class to keep in the run's folder, for [updates](update.md#without-the-old-images).",
 		},
 		{
+			Path: "evaluate.quick_student", Type: TypeBoolean, Default: "false",
+			Meaning: "Keep a [quick student](best.md#the-quick-student) that answers the easy images first, if it saves a fifth of the time.",
+		},
+		{
 			Path: "evaluate.best", Type: TypeChoice, Values: BestValues(), Default: `""`,
 			Meaning: "Leave this [model](best.md) in the run's folder `best`. `auto` chooses by the held-out images.",
 		},

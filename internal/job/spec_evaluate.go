@@ -18,6 +18,8 @@ type Evaluate struct {
 
 	Exemplars int `yaml:"exemplars" json:"exemplars,omitempty"` // images of each class that the run keeps for updates
 
+	QuickStudent bool `yaml:"quick_student" json:"quick_student,omitempty"` // The run keeps a quick student, if that saves time.
+
 	Best  string  `yaml:"best" json:"best,omitempty"`     // the model to leave beside the student; "": none
 	MaxMS float64 `yaml:"max_ms" json:"max_ms,omitempty"` // that it may take for an image, on average; 0: any
 	MaxMB float64 `yaml:"max_mb" json:"max_mb,omitempty"` // of its weights; 0: any
@@ -34,10 +36,13 @@ func (e Evaluate) Recalls() (r confidence.Recalls, err error) {
 // Values of evaluate.best.
 const (
 	BestAuto    = "auto"
+	BestQuick   = "quick"
 	BestStudent = "student"
 	BestCascade = "cascade"
 	BestTeacher = "teacher"
 )
 
 // BestValues lists the values of evaluate.best.
-func BestValues() []string { return []string{BestAuto, BestStudent, BestCascade, BestTeacher} }
+func BestValues() []string {
+	return []string{BestAuto, BestQuick, BestStudent, BestCascade, BestTeacher}
+}

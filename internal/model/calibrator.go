@@ -22,6 +22,7 @@ type Calibrator struct {
 
 // NewCalibrator takes a predictor as it is stored, without a prior or recalls in use.
 func NewCalibrator(stored *Predictor) *Calibrator {
+	stored = stored.WithQuick(nil) // The record is that of the student's logits, which the quick student's estimate.
 	x := &Calibrator{Predictor: new(*stored), Before: NewRecorder(stored.Task()), stored: stored}
 	if rule := stored.Classifier.cascade; rule != nil {
 		c := new(*stored.Classifier)

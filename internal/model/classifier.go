@@ -50,6 +50,7 @@ type Classifier struct {
 	words   *Texts          // if head, words and finder are all nil, the classifier is the network's own
 	finder  detector.Finder // of a detector that was given words
 	cascade *Cascade        // of the network's own classifier; nil: it answers alone
+	quick   *Quick          // likewise
 
 	thresholds task.Calibration   // that its recalls call for, after the temperature; nil: Untempered holds
 	points     []confidence.Point // of those recalls

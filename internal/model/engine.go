@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"pupil/augment"
+	"pupil/internal/base/subset"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/face"
 	"pupil/internal/task/detector"
@@ -25,6 +26,7 @@ type Input struct {
 	encoded []byte         // in place of the values for a Dense model, whose decoded images are too large to wait in a queue
 	faces   *face.Search   // see PrepareFaces
 	finder  *detector.Head // see Predictor.Prepare
+	quick   *Predictor     // likewise: that of an image which a quick student sees first
 }
 
 // Encoded returns the image if it is left to Engine.Run to decode it, and otherwise nil.
@@ -44,7 +46,11 @@ func (p *Predictor) Prepare(data []byte) (Input, error) {
 	if finder := p.Classifier.Finder(); finder != nil {
 		return Input{encoded: data, finder: finder}, nil
 	}
-	return p.Model.Prepare(data)
+	in, err := p.Model.Prepare(data)
+	if p.Classifier.quick != nil {
+		in.quick = p
+	}
+	return in, err
 }
 
 // NewEngine returns an Engine for batches of up to so many images. It must be closed.
@@ -93,11 +99,35 @@ func (e *Engine) Run(ctx context.Context, inputs []Input) (results []Result, err
 		results[0].Broken = cmp.Or(broken, results[0].Broken)
 		return results, err
 	}
-	out, err := e.runner.Run(e.join(inputs))
-	for i := range results {
-		results[i] = Result{Pooled: vector.Next(&out.Pooled, m.Network.Features()), Logits: vector.Next(&out.Logits, m.Config.Outputs)}
+	return results, e.pool(inputs, results)
+}
+
+// pool fills the results of decoded images. The student sees those that no quick student has answered.
+func (e *Engine) pool(inputs []Input, results []Result) error {
+	if first := subset.Where(len(inputs), func(i int) bool { return inputs[i].quick != nil }); len(first) > 0 {
+		err := e.runner.glance(e.join(subset.Pick(inputs, first)), func(i int) (*Result, *Predictor) { return &results[first[i]], inputs[first[i]].quick })
+		if err != nil {
+			return err
+		}
 	}
-	return results, err
+	left := subset.Where(len(inputs), func(i int) bool { return !results[i].ByQuick })
+	out, err := e.runner.Run(e.join(subset.Pick(inputs, left)))
+	for _, i := range left {
+		results[i].Pooled, results[i].Logits = vector.Next(&out.Pooled, e.model.Network.Features()), vector.Next(&out.Logits, e.model.Config.Outputs)
+	}
+	return err
+}
+
+// WarmQuick readies the quick student of a classifier, which else the first image would wait for. The classifier may be nil, or have none.
+func (e *Engine) WarmQuick(c *Classifier) error {
+	if c == nil || c.quick == nil {
+		return nil
+	}
+	quick, err := e.runner.startQuick()
+	if err != nil {
+		return err
+	}
+	return quick.Warm()
 }
 
 // join returns the values of a batch in one piece, which is valid until the next call. A single image is not copied.

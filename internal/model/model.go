@@ -46,6 +46,8 @@ type Model struct {
 	view   *augment.Pipeline
 	frozen func() (*nn.Frozen, error) // made when it is first needed
 	shapes *shapes                    // in its place, of a Dense model
+	halved func() (*Model, error)     // see Halved
+	halves bool                       // this is such a model
 	maps   *MapCache                  // of a Dense model that is being evaluated
 
 	rescales   bool            // a detector corrects its boxes for a reduced input; see job.Head.Rescale
@@ -156,6 +158,7 @@ func NewModel(n *nn.Network, s *graph.State, c nn.ModelConfig) (*Model, error) {
 		m.settled.Store(true)
 		return m.Network.FreezeAsTrained(m.State, m.Config, infer.FreezeConfig{Quantized: m.Int8 || m.Config.Int8})
 	})
+	m.halved = sync.OnceValues(m.halve)
 	return m, nil
 }
 

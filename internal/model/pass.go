@@ -32,7 +32,7 @@ func (m *Model) passFor(c StreamConfig) (streamPass, error) {
 	case c.Faces != nil:
 		return streamPass{do: (*computer).findAll, batch: 1}, nil
 	}
-	return streamPass{do: (*computer).poolAll, batch: cmp.Or(c.Batch, m.Batch()), cached: c.Explain == nil}, nil
+	return streamPass{do: (*computer).poolAll, batch: cmp.Or(c.Batch, m.Batch()), cached: c.Explain == nil && c.quick == nil}, nil
 }
 
 // start makes the computer's runner, unless there is one.
@@ -40,7 +40,9 @@ func (c *computer) start(batch int) (err error) {
 	if c.runner != nil {
 		return nil
 	}
-	if c.runner, err = c.model.NewRunner(batch); err != nil {
+	if c.config.quick != nil {
+		c.runner = c.model.runner(batch)
+	} else if c.runner, err = c.model.NewRunner(batch); err != nil {
 		return err
 	}
 	if c.runner.threads = c.config.sharing; c.config.Maps || c.config.Dense {

@@ -20,7 +20,7 @@ type Predictor struct {
 }
 
 // OpenPredictor returns the predictor with a head or, if h is nil, with the network's own classifier. It has the calibration, the novelty detector,
-// the sites and the cascade that are stored with either.
+// the sites, the cascade and the quick student that are stored with either.
 func (m *Model) OpenPredictor(ctx context.Context, h *Head) (*Predictor, error) {
 	c, err := m.Classifier(h)
 	if err != nil {
@@ -33,7 +33,7 @@ func (m *Model) OpenPredictor(ctx context.Context, h *Head) (*Predictor, error) 
 		err = m.openSites(ctx, c)
 	}
 	if err == nil {
-		err = usage.Mark(m.openCascade(ctx, c))
+		err = usage.Mark(cmp.Or(m.openCascade(ctx, c), m.openQuick(ctx, c)))
 	}
 	return &Predictor{Model: m, Classifier: c}, err
 }
@@ -68,8 +68,11 @@ func (p *Predictor) Predict(r Result) task.Prediction {
 	switch {
 	case r.Dense != nil:
 		return c.PredictMap(r.Dense, o)
-	case c.cascade == nil:
+	case c.cascade == nil && c.quick == nil:
 		return c.Predict(r.Pooled, r.Logits, o)
+	case r.ByQuick:
+		c, by, r.Pooled = new(*c), cascade.Quick, r.Glance
+		c.Detector = c.quick.Detector
 	case r.Teacher != nil:
 		c, by, r = c.cascade.Teacher.Classifier, cascade.Teacher, *r.Teacher
 	}
@@ -101,6 +104,9 @@ type Results struct {
 func (p *Predictor) Results(ctx context.Context, set *images.Set, c StreamConfig) Results {
 	c.finder, c.Sign = p.Classifier.Finder(), c.Sign || p.Memory.Signs()
 	c.Dense = p.Model.Dense() || c.finder != nil
+	if p.Classifier.quick != nil && c.Explain == nil { // A heat map explains the student's answer.
+		c.quick = p
+	}
 	return Results{Classes: set.Classes, Each: func(take func(Result) error) error { return p.network().Stream(ctx, set, c, take) }}
 }
 
@@ -169,7 +175,8 @@ type Scoring struct {
 	Broken  int            // images that could not be decoded
 	Excluded
 
-	Answered, ByTeacher int // images that were not broken, and those of them that a cascade's teacher has answered
+	Answered           int // images that were not broken
+	ByQuick, ByTeacher int // those of them that a cascade's first and last stage have answered
 }
 
 // Score predicts each image, and scores the labelled ones that are new. It is the only such loop: evaluation, validation in training, exports, heads and predict all use
@@ -185,6 +192,8 @@ func (p *Predictor) Score(results Results, each func(Answer) error) (*Scoring, e
 		}
 		if s.Answered++; r.Teacher != nil {
 			s.ByTeacher++
+		} else if r.ByQuick {
+			s.ByQuick++
 		}
 		a := Answer{Result: r, Prediction: p.Predict(r), Index: index}
 		switch {

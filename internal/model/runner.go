@@ -19,12 +19,14 @@ const shrink = 4
 // outputs have the same bits in every batch. It is not safe for concurrent use.
 type Runner struct {
 	model   *Model
-	frozen  *nn.Frozen
 	sizes   []int // descending, to 1
 	graphs  []*nn.Inference
 	also    []graph.Output // see nn.InferenceConfig
 	coarse  bool           // the Outputs have the maps on their coarse grid
 	threads int            // that share each batch; 0: one
+
+	quick  *Runner   // of the model's quick student; nil: it has not been needed yet
+	halved []float32 // the last input, if this is such a runner
 }
 
 // Outputs are what a network computes for some images, row-major. An output that the network lacks is nil.
@@ -42,17 +44,21 @@ func (m *Model) NewRunner(batch int) (*Runner, error) {
 	if err := checkBatch(batch); err != nil {
 		return nil, err
 	}
-	frozen, err := m.frozen()
-	if err != nil {
+	if err := m.Freeze(); err != nil {
 		return nil, err
 	}
-	r := &Runner{model: m, frozen: frozen}
+	return m.runner(batch), nil
+}
+
+// runner is NewRunner for a valid batch. It leaves the network to be frozen for the first image, which a quick student may never pass on.
+func (m *Model) runner(batch int) *Runner {
+	r := &Runner{model: m}
 	for n := batch; n > 1; n = (n + shrink - 1) / shrink {
 		r.sizes = append(r.sizes, n)
 	}
 	r.sizes = append(r.sizes, 1)
 	r.graphs = make([]*nn.Inference, len(r.sizes))
-	return r, nil
+	return r
 }
 
 func checkBatch(batch int) error {
@@ -84,11 +90,13 @@ func (r *Runner) graph(i int) (*nn.Inference, error) {
 		if r.threads > 1 {
 			c.Places = make(chan struct{}, r.threads-1) // the caller takes none
 		}
-		g, err := r.frozen.NewInference(c)
+		frozen, err := r.model.frozen()
 		if err != nil {
 			return nil, err
 		}
-		r.graphs[i] = g
+		if r.graphs[i], err = frozen.NewInference(c); err != nil {
+			return nil, err
+		}
 	}
 	return r.graphs[i], nil
 }
@@ -97,6 +105,10 @@ func (r *Runner) graph(i int) (*nn.Inference, error) {
 func (r *Runner) Run(images []float32) (Outputs, error) {
 	var out Outputs
 	each := r.model.view.Len()
+	if c := r.model.Config; r.model.halves {
+		r.halved = appendHalved(r.halved[:0], images, c.Size, c.Channels)
+		images, each = r.halved, each/4
+	}
 	for i := 0; len(images) > 0; {
 		n := r.sizes[i]
 		if len(images) < n*each {
@@ -131,7 +143,9 @@ func (r *Runner) Close() {
 			g.Close()
 		}
 	}
-	r.graphs = nil
+	if r.graphs = nil; r.quick != nil {
+		r.quick.Close()
+	}
 }
 
 // Decode fills to, [size, size, channels], with the network's input for an encoded image. key seeds the view's random operations.

@@ -47,6 +47,7 @@ type StreamConfig struct {
 
 	sharing  int            // threads that share a batch; 0: one
 	fallback *fallback      // nil: the model is no cascade's student
+	quick    *Predictor     // whose quick student answers first; nil: there is none
 	finder   *detector.Head // chooses a detector's tiles; nil: there are none
 }
 
@@ -86,6 +87,9 @@ type Result struct {
 	Encoded     []byte       // see StreamConfig.Encoded; an image that has a Teacher has it too
 
 	Teacher *Result // of an image that a Cascade has passed on
+
+	Glance  []float32 // the pooled features of a quick student, which sees every image
+	ByQuick bool      // The quick student has answered. The Logits are then its own, and there is no Pooled.
 }
 
 // work is a batch on its way.
@@ -325,7 +329,11 @@ func (c *computer) compute(ctx context.Context, misses []miss) error {
 		return nil
 	}
 	m := c.model
-	if err := c.start(c.config.Batch); err != nil {
+	err := c.start(c.config.Batch)
+	if err == nil && c.config.quick != nil {
+		misses, err = c.sift(misses)
+	}
+	if err != nil {
 		return err
 	}
 	out, err := c.runner.Run(c.values[:len(misses)*m.view.Len()])

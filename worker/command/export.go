@@ -102,6 +102,7 @@ func exportCommand() *cobra.Command {
 			"or integer (no floating point at all, as --for micro always has it)")
 	f.StringArrayVar(&o.Images, "images", nil, "images for measuring accuracy and calibrating int8 or integer (repeatable; default: those of the student's run)")
 	f.StringArrayVar(&o.Rename, "rename", nil, `rename a class in the exported file: OLD=NEW, or JSON {"OLD": "NEW", ...} (repeatable)`)
+	f.BoolVar(&o.Quick, "quick", false, "let the run's quick student answer the easy images first, in one ONNX file that only other programs can run")
 	f.StringVar(&o.Novelty, "novelty", "", "detect images of none of the classes, with an extra output or an extra class: output or class (default: off)")
 	f.StringVar(&o.Shape, "shape", "", "input of a model for masks or boxes, as WIDTHxHEIGHT, or for ONNX also any\n"+
 		"(default: that of the student's usual images; for browser, any)")

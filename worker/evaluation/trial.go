@@ -47,7 +47,8 @@ type Entrant struct {
 
 	predictor *model.Predictor // nil: only its features count
 	side      *comparison.Side
-	byTeacher float64 // the share of the images that a cascade's teacher has answered
+	byQuick   float64 // the share of the images that a quick student has answered
+	byTeacher float64 // likewise a cascade's teacher
 	overlaid  bool    // its predictions are drawn over their images
 }
 
@@ -115,7 +116,9 @@ func (t *Trial) answer(ctx context.Context, e *Entrant, test *testSet) error {
 	if err != nil {
 		return err
 	}
-	e.side, e.byTeacher, test.Broken = side, float64(s.ByTeacher)/float64(max(1, s.Answered)), max(test.Broken, s.Broken)
+	answered := float64(max(1, s.Answered))
+	e.side, test.Broken = side, max(test.Broken, s.Broken)
+	e.byQuick, e.byTeacher = float64(s.ByQuick)/answered, float64(s.ByTeacher)/answered
 	return nil
 }
 

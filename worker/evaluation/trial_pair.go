@@ -215,7 +215,7 @@ func costs(old, updated *Entrant) (was, is Cost, err error) {
 // work lists what the time of a model depends on.
 func (e *Entrant) work() []any {
 	c := e.Model.Config
-	return []any{c.Config, c.Resize, c.Aspect, c.Int8, e.Model.State.Ranges == nil, e.byTeacher}
+	return []any{c.Config, c.Resize, c.Aspect, c.Int8, e.Model.State.Ranges == nil, e.byQuick, e.byTeacher}
 }
 
 func (e *Entrant) cost() (Cost, error) {
@@ -224,6 +224,13 @@ func (e *Entrant) cost() (Cost, error) {
 		return Cost{}, fmt.Errorf("time %s: %w", e.Name, err)
 	}
 	c := Cost{e.Name, own.Milliseconds, own.Megabytes}
+	if e.predictor != nil && e.predictor.Classifier.Quick() != nil {
+		first, err := dryrun.CostOfQuick(e.Model)
+		if err != nil {
+			return c, fmt.Errorf("time the quick student of %s: %w", e.Name, err)
+		}
+		c.Milliseconds = first + (1-e.byQuick)*own.Milliseconds
+	}
 	if e.predictor == nil || e.predictor.Classifier.Cascade() == nil {
 		return c, nil
 	}

@@ -84,18 +84,24 @@ func (c Cascade) metadata() map[string]string {
 
 // Usage is a few lines of Python that run the cascade's file on image.jpg, in the file's folder.
 func (c Cascade) Usage(file string) string {
-	own := &c.Student.Config
+	return stagedUsage(file, &c.Student.Config, &c.Teacher.Config)
+}
+
+// stagedUsage is the Usage of a file with two stages. It prepares the image once more for a teacher, unless that is nil.
+func stagedUsage(file string, own, teacher *Config) string {
 	names := func(key string) string {
 		return fmt.Sprintf("json.loads(net.get_modelmeta().custom_metadata_map[%q])", key)
 	}
+	prepare, feed := lines(own.readImage(), encode.Images+" = "+own.input()), fmt.Sprintf("%[1]q: %[1]s", encode.Images)
+	if teacher != nil {
+		prepare = lines(prepare, strings.TrimPrefix(teacher.readImage(), importPillow+"\n"), encode.TeacherImages+" = "+teacher.input())
+		feed += fmt.Sprintf(", %[1]q: %[1]s", encode.TeacherImages)
+	}
 	return lines(
 		"import json, numpy as np, onnxruntime",
-		own.readImage(),
-		encode.Images+" = "+own.input(),
-		strings.TrimPrefix(c.Teacher.Config.readImage(), importPillow+"\n"),
-		encode.TeacherImages+" = "+c.Teacher.Config.input(),
+		prepare,
 		fmt.Sprintf("net = onnxruntime.InferenceSession(%q)", path.Base(file)),
-		fmt.Sprintf("[%[1]s], [%[2]s] = net.run([%[1]q, %[2]q], {%[3]q: %[3]s, %[4]q: %[4]s})", encode.Probabilities, encode.AnsweredBy, encode.Images, encode.TeacherImages),
+		fmt.Sprintf("[%[1]s], [%[2]s] = net.run([%[1]q, %[2]q], {%[3]s})", encode.Probabilities, encode.AnsweredBy, feed),
 		own.printAnswer(names(own.exported().NamesKey)),
 		fmt.Sprintf(`print("answered by the", %s[%s])`, names(encode.AnsweredBy), encode.AnsweredBy),
 	)

@@ -53,8 +53,12 @@ func Run(ctx context.Context, r *inference.Runner, m *model.Model, inputs []stri
 	if err := cmp.Or(p.chooseLimits(ctx), p.openKeepers()); err != nil {
 		return err
 	}
-	p.source, p.site = predictorSource{p}, unsure.NewSiteCheck(p.predictor.Classifier.Sites, p.keepers.Site)
+	p.source = predictorSource{p}
 	sorter := p.newSorter()
+	if sorter != nil || p.Explain != "" || p.Faces.Expects(m, nil) { // A sorter's precision was measured on the student, and a heat map explains the student.
+		p.predictor = p.predictor.WithQuick(nil)
+	}
+	p.site = unsure.NewSiteCheck(p.predictor.Classifier.SiteReference(), p.keepers.Site)
 	if err := p.tune(sorter); err != nil {
 		return err
 	}

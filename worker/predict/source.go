@@ -77,14 +77,22 @@ func (s predictorSource) Images(ctx context.Context, set *images.Set, c model.St
 		}
 	}
 	scoring, err := p.Score(ctx, p.predictor, set, c, func(a model.Answer) error {
-		p.site.Add(a.Pooled, a.Encoded)
+		p.site.Add(p.predictor.Classifier.SiteFeatures(a.Result), a.Encoded)
 		return take(a.Result, a.Prediction)
 	})
 	if err == nil {
 		err = p.printScore(ctx, scoring)
 	}
-	if err == nil && scoring.Answered > 1 && p.predictor.Classifier.Cascade() != nil {
-		p.Say(fmt.Sprintf("the teacher answered %d of %d images (%.0f%%)", scoring.ByTeacher, scoring.Answered, 100*float64(scoring.ByTeacher)/float64(scoring.Answered)))
+	sayShare := func(stage string, images int) {
+		if err == nil && scoring.Answered > 1 {
+			p.Say(fmt.Sprintf("the %s answered %d of %d images (%.0f%%)", stage, images, scoring.Answered, 100*float64(images)/float64(scoring.Answered)))
+		}
+	}
+	if p.predictor.Classifier.Quick() != nil {
+		sayShare("quick student", scoring.ByQuick)
+	}
+	if p.predictor.Classifier.Cascade() != nil {
+		sayShare("teacher", scoring.ByTeacher)
 	}
 	if err == nil && scoring.Broken > 0 {
 		p.Say(plural.Count(scoring.Broken, "image") + " left out: decoding failed")
@@ -101,7 +109,7 @@ func (s predictorSource) Frames(ctx context.Context, frames *images.Set, c model
 		}
 		if time := framename.Time(r.Name); time >= due {
 			due = time + frameGap
-			s.run.site.Add(r.Pooled, r.Encoded)
+			s.run.site.Add(p.Classifier.SiteFeatures(r), r.Encoded)
 		}
 		return take(r, p.Predict(r))
 	})

@@ -119,7 +119,7 @@ func (s *Server) predictOne(ctx context.Context, upload *upload, q question, ima
 func (s *Server) consult(ctx context.Context, served *served, images []img, answers []answer, leave func()) error {
 	referrals := make([]*referral, len(answers))
 	for i, a := range answers {
-		if a.err != nil || !served.cascade().Unsure(a.Logits) {
+		if a.err != nil || a.ByQuick || !served.cascade().Unsure(a.Logits) {
 			continue
 		}
 		r := &referral{ctx: ctx, image: images[i].data, done: make(chan *model.Result, 1)}

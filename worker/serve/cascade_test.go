@@ -166,3 +166,33 @@ func TestServerKeepsItsTeacher(t *testing.T) {
 		t.Errorf("a new teacher: %v", err)
 	}
 }
+
+// TestQuickStudentAnswersAsPredictDoes: that holds within a batch that also has images for the student. Features and heat maps are the student's.
+func TestQuickStudentAnswersAsPredictDoes(t *testing.T) {
+	m, err := inference.Open(t.Context(), testcascade.Quicken(t, testcascade.Run(t, "../../deploy/examples/fashion-teacher"), 0, ""))
+	var c cascaded
+	if err == nil {
+		c.Predictor, err = m.OpenPredictor(t.Context(), nil)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.sure, c.unsure = square(t, 1), square(t, 9)
+	wide, narrow := cascade.Gap(c.result(t, c.sure).Logits), cascade.Gap(c.result(t, c.unsure).Logits)
+	if c.Classifier.Quick().Threshold = (wide + narrow) / 2; wide < narrow {
+		c.sure, c.unsure = c.unsure, c.sure
+	}
+	r, files := with(t, c.Model, c.Classifier, nil, func(*serve.Config) {}), [][]byte{c.sure, c.unsure, c.sure, c.unsure}
+	all, by := r.predict(files...)
+	for i, p := range all {
+		if want := c.Predict(c.result(t, files[i])).(classes.Prediction); !reflect.DeepEqual(p.Classes, want.Classes) || by != "quick student quick student" {
+			t.Errorf("image %d has %+v, not %+v; the answers are by %s", i, p, want, by)
+		}
+	}
+	for path, want := range map[string]string{"/v1/features": `"features":[`, "/v1/predict?explain=true": `"explanation"`} {
+		if code, body := r.post(path, "image/png", c.sure); code != http.StatusOK || !strings.Contains(string(body), want) || strings.Contains(string(body), "quick") {
+			t.Errorf("%s: %d %.200s", path, code, body)
+		}
+	}
+	r.shows("/v1/info", `"student_share":0.25`)
+}

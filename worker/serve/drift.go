@@ -22,10 +22,10 @@ type siteWatch struct {
 
 // newSiteWatch returns nil unless the classifier has a reference.
 func newSiteWatch(c *model.Classifier) *siteWatch {
-	if c == nil || c.Sites == nil {
+	if c == nil || c.SiteReference() == nil {
 		return nil
 	}
-	return &siteWatch{recent: c.Sites.NewRecentSet()}
+	return &siteWatch{recent: c.SiteReference().NewRecentSet()}
 }
 
 // shift is that of the latest images. w may be nil.
@@ -47,7 +47,7 @@ func (s *Server) watchSite(q question, images []img, answers []answer) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for i, a := range answers {
-		if a.err != nil || !w.recent.Add(a.Pooled) {
+		if a.err != nil || !w.recent.Add(q.served.predictor.Classifier.SiteFeatures(a.Result)) {
 			continue
 		}
 		switch shift := w.recent.Shift(); {
@@ -82,7 +82,7 @@ func (s *Server) newSiteCheck(q question) *unsure.SiteCheck {
 	if q.predictor == nil {
 		return nil
 	}
-	return unsure.NewSiteCheck(q.predictor.Classifier.Sites, s.config.SiteKeeper)
+	return unsure.NewSiteCheck(q.predictor.Classifier.SiteReference(), s.config.SiteKeeper)
 }
 
 func (s *Server) siteWarning() string {

@@ -214,7 +214,13 @@ type information struct {
 	MaxPixels    int      `json:"max_pixels"`
 	Version      string   `json:"version"`
 
+	Quick   *quickInformation   `json:"quick,omitempty"`
 	Teacher *teacherInformation `json:"teacher,omitempty"` // of a cascade
+}
+
+type quickInformation struct {
+	Threshold float64 `json:"threshold"`
+	Share     float64 `json:"student_share"` // of the held-out images
 }
 
 type teacherInformation struct {
@@ -241,6 +247,9 @@ func (s *Server) info(w http.ResponseWriter, _ *http.Request) {
 		case traits.MultiLabel:
 			i.Tags = names
 		}
+	}
+	if p := served.predictor; p != nil && p.Classifier.Quick() != nil {
+		i.Quick = &quickInformation{p.Classifier.Quick().Threshold, p.Classifier.Quick().Share}
 	}
 	if c := served.cascade(); c != nil {
 		i.Teacher = &teacherInformation{c.Teacher.Model.Config.Architecture, c.Threshold, c.Share(), s.config.TeacherQueue}

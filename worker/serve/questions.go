@@ -104,6 +104,9 @@ func (s *Server) predicting(r *http.Request, served *served) (question, error) {
 	}
 	o, err := options(r, served.predictor.Task())
 	q := served.predict(o)
+	if explain { // A heat map explains the student's answer.
+		q.predictor = q.predictor.WithQuick(nil)
+	}
 	q.respond = func(ctx context.Context, p img, a answer) (_ any, err error) {
 		result := task.Record{Name: p.name, Prediction: a.predicted(q.predictor)}
 		if inliner, ok := result.Prediction.(task.Inliner); ok {

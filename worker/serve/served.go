@@ -90,7 +90,7 @@ func (s *served) chooseFaces(c Config) (err error) {
 	search, err := c.Faces(s.predictor.Classifier.Head)
 	if search != nil {
 		s.predictorFaces = new(*search)
-		s.predictorFaces.Largest = true
+		s.predictorFaces.Largest, s.predictor = true, s.predictor.WithQuick(nil)
 	}
 	return err
 }

@@ -68,6 +68,9 @@ func New(m *model.Model, classifier *model.Classifier, g *gallery.Gallery, c Con
 			return nil, err
 		}
 		s.engines = append(s.engines, e)
+		if err := e.WarmQuick(classifier); err != nil {
+			return nil, err
+		}
 	}
 	s.batcher = batcher{
 		queue: make(chan *ticket, c.Requests*c.Images), size: s.engines[0].Batch(), delay: c.Delay, compute: s.compute,

@@ -31,7 +31,9 @@ func (s *Server) stream(ctx context.Context, w http.ResponseWriter, q question, 
 		if r.Broken != nil {
 			return lines.Encode(failed{r.Name, &failure{Code: "broken_image", Message: plain.Short(r.Broken.Error())}})
 		}
-		site.Add(r.Pooled, r.Encoded)
+		if site != nil {
+			site.Add(q.predictor.Classifier.SiteFeatures(r), r.Encoded)
+		}
 		one, err := q.respond(ctx, img{name: r.Name}, answer{Result: r})
 		if err != nil {
 			one = failed{r.Name, asFailure(err)}

@@ -35,7 +35,7 @@ type Answer struct {
 
 	None       bool    `json:"none,omitzero"`        // the image is unlike the training images, so the answer means little
 	Novelty    float64 `json:"novelty,omitzero"`     // above 1 for such an image; 0: the model cannot tell
-	AnsweredBy string  `json:"answered_by,omitzero"` // of a cascade: "student" or "teacher"
+	AnsweredBy string  `json:"answered_by,omitzero"` // of a cascade: "quick", "student" or "teacher"
 }
 
 // Guess is a class and its probability.

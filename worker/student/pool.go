@@ -21,6 +21,9 @@ func (m *Model) newEngine() (e engine, err error) {
 	if e.student, err = m.network.NewEngine(1); err == nil && m.cascade() != nil {
 		e.teacher, err = m.cascade().NewConsultant(m.network, nil)
 	}
+	if err == nil && m.predictor != nil {
+		err = e.student.WarmQuick(m.predictor.Classifier)
+	}
 	if err != nil {
 		e.close()
 	}

@@ -31,7 +31,7 @@ func (m *Model) Predict(ctx context.Context, file io.Reader) (Answer, error) {
 		return Answer{}, m.noClassifier
 	}
 	var outputs model.Result
-	err := m.compute(ctx, file, func(e engine, data []byte, r model.Result) (err error) {
+	err := m.compute(ctx, file, m.predictor.Prepare, func(e engine, data []byte, r model.Result) (err error) {
 		if outputs = r; e.teacher != nil && m.cascade().Unsure(r.Logits) {
 			outputs.Teacher, err = m.consult(ctx, e.teacher, data)
 		}
@@ -89,7 +89,7 @@ func (m *Model) Features(ctx context.Context, file io.Reader) (features []float3
 	if err := m.network.CheckFeatures(); err != nil {
 		return nil, err
 	}
-	err = m.compute(ctx, file, func(_ engine, _ []byte, r model.Result) error {
+	err = m.compute(ctx, file, m.network.Prepare, func(_ engine, _ []byte, r model.Result) error {
 		features = r.Pooled
 		return nil
 	})
@@ -97,13 +97,13 @@ func (m *Model) Features(ctx context.Context, file io.Reader) (features []float3
 }
 
 // compute reads an image, runs the network, and hands the outputs to take while it still has the engine. A slow reader keeps no engine waiting.
-func (m *Model) compute(ctx context.Context, file io.Reader, take func(e engine, data []byte, r model.Result) error) error {
+func (m *Model) compute(ctx context.Context, file io.Reader, whole preparer, take func(e engine, data []byte, r model.Result) error) error {
 	data, err := m.read(ctx, file)
 	if err != nil {
 		return err
 	}
 	return m.engines.use(ctx, func(e engine) error {
-		input, err := m.prepare(data)
+		input, err := m.prepare(data, whole)
 		if err != nil || ctx.Err() != nil {
 			return cmp.Or(context.Cause(ctx), unusable(err))
 		}
@@ -115,8 +115,11 @@ func (m *Model) compute(ctx context.Context, file io.Reader, take func(e engine,
 	})
 }
 
+// preparer makes an input of an image that counts as a whole.
+type preparer func(data []byte) (model.Input, error)
+
 // prepare makes the network's input. Its errors are the image's.
-func (m *Model) prepare(data []byte) (model.Input, error) {
+func (m *Model) prepare(data []byte, whole preparer) (model.Input, error) {
 	if m.faces != nil {
 		return m.network.PrepareFaces(data, m.faces), nil
 	}
@@ -125,7 +128,7 @@ func (m *Model) prepare(data []byte) (model.Input, error) {
 			return model.Input{}, fmt.Errorf("the model expects an aligned face of %d x %[1]d pixels; open it with the option FaceFinder or AlignedFaces", side)
 		}
 	}
-	return m.network.Prepare(data)
+	return whole(data)
 }
 
 // consult returns the outputs of a cascade's teacher.

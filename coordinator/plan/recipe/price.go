@@ -71,6 +71,11 @@ func (r *Recipe) evaluating(measured float64) (between, after float64) {
 		}
 		after += each * float64(images*r.plan.machines)
 	}
+	if r.quickens() { // One machine computes these, and half the size takes a third of the time.
+		const fitted = 1000 // images, at most
+		held := min(fitted, w.Pictures.Held+w.Pictures.Spare)
+		after += each * float64(r.plan.machines) * (float64(held) + float64(held+min(fitted, w.Pictures.Train))/3)
+	}
 	return each * float64(during), after
 }
 

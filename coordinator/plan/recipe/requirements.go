@@ -200,7 +200,7 @@ type Best struct {
 
 // Admits reports whether the model may have a teacher of so many megabytes.
 func (b Best) Admits(megabytes float64) bool {
-	return b.Model != "" && b.Model != job.BestStudent && (b.Megabytes == 0 || megabytes <= b.Megabytes)
+	return b.Model != "" && b.Model != job.BestStudent && b.Model != job.BestQuick && (b.Megabytes == 0 || megabytes <= b.Megabytes)
 }
 
 func (w Requirements) traits() task.Traits { return tasks.Traits(w.Task) }

@@ -8,6 +8,7 @@ import (
 	"pupil/coordinator/plan/threshold"
 	"pupil/internal/base/plural"
 	"pupil/internal/job"
+	"pupil/internal/learn/cascade"
 )
 
 // The smallest and the largest input of a network, in pixels.
@@ -177,12 +178,20 @@ func (r *Recipe) writeEvaluation() {
 		f.add("evaluate.bank", w.bank(), "training images in that sample")
 	}
 	f.set("evaluate.exemplars", 20, "images per class that the run keeps, so that coordinator update works without the others")
+	f.add("evaluate.quick_student", r.quickens(), "the student answers easy images from a quarter of the pixels, if that changes hardly any answer")
 	f.add("evaluate.min_recall", w.MinRecall, "the student finds at least this share, by a threshold that the held-out images set")
 	if w.Best.Model != "" {
 		f.set("evaluate.best", w.Best.Model, "leave the student, the teacher or a cascade of the two in the folder best")
 		f.add("evaluate.max_ms", w.Best.Milliseconds, "its mean time for an image, at most")
 		f.add("evaluate.max_mb", w.Best.Megabytes, "its size, at most")
 	}
+}
+
+// quickens reports whether the run tries a quick student. A student that was chosen to meet --max-ms has none, since a hard image would then take longer.
+func (r *Recipe) quickens() bool {
+	w, p := r.request, r.request.Pictures
+	suits := w.fineTuned && !w.imported && w.traits().Solvable && w.Supervised() && w.rounding() == 0 && w.MaxSize == 0
+	return suits && r.rung.size >= cascade.LeastQuickSize && p.Held+p.Spare >= cascade.LeastQuickImages
 }
 
 // validating is the number of held-out images that may steer the training. Those from home cannot tell how far the student has come at a site.

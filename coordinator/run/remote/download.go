@@ -187,7 +187,9 @@ func summaryOf(ctx context.Context, run storage.Bucket, folder string) (*evaluat
 		now, _ := location.Below(folder, strings.TrimSuffix(name, "/"))
 		data = bytes.ReplaceAll(data, jsonText(was), jsonText(now))
 	}
-	err = json.Unmarshal(data, &s)
+	if err = json.Unmarshal(data, &s); s.Choice != nil && s.Choice.Folder == s.Folder {
+		s.Choice.Folder = folder
+	}
 	s.Folder = folder
 	return &s, err
 }

@@ -38,7 +38,7 @@ function answer(a) {
   fill(get("answer"), !a ? [] : [
     make("h3", { text: a.none ? "None of these" : a.guesses[0].class }),
     make("p", { className: "quiet", text: a.none ? "It is unlike the student's training images. The nearest classes:" : "" }),
-    make("p", { className: "quiet", text: a.answered_by ? `The ${a.answered_by} answered.` : "" }),
+    make("p", { className: "quiet", text: a.answered_by ? `The ${a.answered_by === "quick" ? "quick student" : a.answered_by} answered.` : "" }),
     ...a.guesses.map((g) => make("div", { className: "odds" }, make("span", { text: g.class }), bar(g.probability), make("span", { className: "n", text: percent(g.probability) }))),
   ]);
 }
@@ -157,8 +157,9 @@ watchStudents((_, r) => {
   const key = JSON.stringify([r?.number, r?.names, r?.choice?.chosen]);
   if (!r?.exports || key === student) return;
   student = key;
-  say(get("try-title"), `Try ${r.choice?.chosen ?? "student"} ${r.number}`);
-  get("show-heat").parentElement.hidden = (r.choice?.chosen ?? "student") !== "student"; // a teacher has no heat maps
+  const taught = ["cascade", "teacher"].includes(r.choice?.chosen);
+  say(get("try-title"), `Try ${taught ? r.choice.chosen : "student"} ${r.number}`);
+  get("show-heat").parentElement.hidden = taught; // a teacher has no heat maps
   tryAll(tried);
 });
 

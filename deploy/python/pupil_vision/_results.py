@@ -128,7 +128,7 @@ class Classes(Prediction):
     """The image may show none of the classes."""
     novelty: float | None
     answered_by: str | None
-    """Of a cascade: student or teacher."""
+    """Of a model with several stages: quick, student or teacher."""
 
 
 @dataclass(eq=False)

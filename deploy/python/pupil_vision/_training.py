@@ -19,7 +19,7 @@ class Run:
     folder: str
     student: str
     best: str | None
-    """The folder of the model that best=True has chosen."""
+    """The folder of the model that best=True has chosen, or the run's own if it has a quick student."""
     measure: str | None
     """What the score is, such as accuracy or AP50."""
     score: float | None

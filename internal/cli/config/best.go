@@ -12,7 +12,7 @@ import (
 
 // BestFlag declares --best, whose values are those of evaluate.best. what begins its help.
 func BestFlag(flags *pflag.FlagSet, to *string, what string) {
-	flags.Var((*bestValue)(to), "best", what+". --best=student, --best=cascade or --best=teacher takes that one")
+	flags.Var((*bestValue)(to), "best", what+". --best=quick, --best=student, --best=cascade or --best=teacher takes that one")
 	flags.Lookup("best").NoOptDefVal = job.BestAuto
 }
 

@@ -25,15 +25,17 @@ type Choice struct {
 
 // Offer is one of those models. Its costs are those of the form in which it is delivered.
 type Offer struct {
-	Model      string   `json:"model"`                 // job.BestStudent, job.BestCascade or job.BestTeacher
+	Model      string   `json:"model"`                 // a value of evaluate.best other than job.BestAuto
 	Accuracy   *float64 `json:"accuracy,omitempty"`    // nil: the held-out images have no classes
 	Agreement  *float64 `json:"agreement,omitempty"`   // with the teacher, if they have no labels
+	AsStudent  *float64 `json:"as_student,omitempty"`  // of the model with a quick student: how often it gives the student's answer
 	MeanRecall *float64 `json:"mean_recall,omitempty"` // beside the accuracy, if the job aims at it
 	Figure     string   `json:"figure,omitempty"`      // the score for tags or a number
 
 	Megabytes    float64 `json:"megabytes"`
 	Milliseconds float64 `json:"milliseconds"`                 // the mean
-	Worst        float64 `json:"worst_milliseconds,omitempty"` // of a cascade: for an image that goes to the teacher
+	Worst        float64 `json:"worst_milliseconds,omitempty"` // for an image that goes through all stages
+	StudentShare float64 `json:"student_share,omitempty"`      // of the held-out images, which a quick student passes on
 	TeacherShare float64 `json:"teacher_share,omitempty"`      // of a cascade: of the held-out images
 
 	// FamiliarShare is the teacher's share of the images of series or groups that the student has learned. It is nil if too few of them are held out.
@@ -55,9 +57,11 @@ func (c *Choice) Offer(model string) *Offer {
 func (c *Choice) Table() string {
 	var out strings.Builder
 	for _, o := range c.Models {
-		fmt.Fprintf(&out, "%s  %s  %5.1f MB  %5.1f ms per image", o.Model, o.score(), o.Megabytes, o.Milliseconds)
+		fmt.Fprintf(&out, "%-7s  %s  %5.1f MB  %5.1f ms per image", o.Model, o.score(), o.Megabytes, o.Milliseconds)
 		if o.Model == job.BestCascade {
 			fmt.Fprintf(&out, " on average, and %.1f for the %.0f%% that go to the teacher", o.Worst, 100*o.TeacherShare)
+		} else if o.Model == job.BestQuick {
+			fmt.Fprintf(&out, " on average, and %.1f for the %.0f%% that go on to the student", o.Worst, 100*o.StudentShare)
 		}
 		if o.FamiliarShare != nil {
 			fmt.Fprintf(&out, " from new series; from learned ones %.0f%% do", 100**o.FamiliarShare)
@@ -75,6 +79,8 @@ func (o Offer) score() string {
 		return fmt.Sprintf("%5.1f%% right", 100**o.Accuracy)
 	case o.Agreement != nil:
 		return fmt.Sprintf("%5.1f%% as the teacher", 100**o.Agreement)
+	case o.AsStudent != nil:
+		return fmt.Sprintf("%5.1f%% as the student", 100**o.AsStudent)
 	case o.Figure != "":
 		return o.Figure
 	}
@@ -100,14 +106,16 @@ func (c *Choice) Text(run string) string {
 		}
 		text += ":\n" + c.Table()
 	}
-	if c.Folder != "" {
+	if c.Folder != "" && c.Chosen == job.BestQuick {
+		text += fmt.Sprintf("%s has the quick student: %s.\n", c.Folder, c.Reason)
+	} else if c.Folder != "" {
 		text += fmt.Sprintf("%s is the %s: %s.\n", c.Folder, c.Chosen, c.Reason)
 	}
 	if o := c.Offer(c.Chosen); c.Folder != "" && o != nil && o.Model == job.BestCascade && o.TeacherShare == 0 {
 		text += "warning: this cascade never asks its teacher, so it is no better than its student; --teacher-share 0.2 would make it ask.\n"
 	}
 	for _, o := range c.Models {
-		if o.Model != job.BestStudent && (c.Folder == "" || o.Model != c.Chosen) {
+		if o.Model != job.BestStudent && o.Model != job.BestQuick && (c.Folder == "" || o.Model != c.Chosen) {
 			text += fmt.Sprintf("To get the %s:  pupil eval %s --best=%[1]s\n", o.Model, run)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"pupil/internal/job"
+	"pupil/internal/learn/cascade"
 	"pupil/storage"
 )
 
@@ -106,7 +107,7 @@ func ReadRecord(ctx context.Context, run storage.Bucket) (*Record, error) {
 
 // Results are the files and folders of a run that its user downloads, in that order: with the last, the download is complete.
 func Results() []string {
-	return []string{RecordName, "mistakes.png", "predicted.png", "predicted.svg", "exemplars/", "measured/", PackedName, StudentFolder + "/", BestFolder + "/", SummaryName}
+	return []string{RecordName, "mistakes.png", "predicted.png", "predicted.svg", "exemplars/", "measured/", PackedName, cascade.QuickFile, StudentFolder + "/", BestFolder + "/", SummaryName}
 }
 
 // IsResult reports whether a key of a run belongs to its Results.

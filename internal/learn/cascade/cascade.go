@@ -1,6 +1,7 @@
 // Package cascade has the rule by which a student passes images on to its teacher, and the file that stores it.
 //
 // A cascade's folder is that of its student, with a File and a TeacherFolder. An image goes to the teacher if the student's two best logits are close.
+// In the same way a quick student, which has a QuickFile, may pass images on to the student.
 package cascade
 
 import (

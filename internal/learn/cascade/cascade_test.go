@@ -4,9 +4,11 @@ import (
 	"encoding/json"
 	"math"
 	"slices"
+	"strings"
 	"testing"
 
 	"pupil/internal/base/random"
+	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/cascade"
 )
 
@@ -150,5 +152,89 @@ func TestWeights(t *testing.T) {
 	}
 	if plain, mean := threshold(1, 1), threshold(500./2, 500./998); plain > 1 || mean <= 1.1 {
 		t.Errorf("the thresholds are %v for the accuracy, and %v for the mean recall", plain, mean)
+	}
+}
+
+// glances draws images of some classes, the first of which has a share of them. The quick student's logits are the student's with some noise.
+func glances(seed uint64, images, classes int, first, noise float64) (all []cascade.Glance) {
+	r := random.New(random.PurposeTest, seed)
+	bell := func() float64 { return (r.Float64() + r.Float64() + r.Float64() - 1.5) * 2 }
+	for range images {
+		g, class := cascade.Glance{Quick: make([]float32, classes), Student: make([]float32, classes)}, 0
+		if r.Float64() >= first {
+			class = 1 + r.IntN(classes-1)
+		}
+		for k := range classes {
+			if g.Student[k] = float32(bell()); k == class {
+				g.Student[k] += 4
+			}
+			g.Quick[k] = g.Student[k] + float32(noise*bell())
+		}
+		all = append(all, g)
+	}
+	return all
+}
+
+// changes returns the shares of some images that a threshold passes on and that get another answer, and the latter among those of the first class.
+func changes(all []cascade.Glance, threshold float64) (passed, changed, ofFirst float64) {
+	first := 0.0
+	for _, g := range all {
+		own, sure := vector.Argmax(g.Student), cascade.Gap(g.Quick) > threshold
+		if own == 0 {
+			first++
+		}
+		if !sure {
+			passed++
+		} else if own != vector.Argmax(g.Quick) {
+			if changed++; own == 0 {
+				ofFirst++
+			}
+		}
+	}
+	return passed / float64(len(all)), changed / float64(len(all)), ofFirst / first
+}
+
+// TestQuickThresholdHolds: in nine draws of ten, few new answers change, of all images and of a rare class. The quick student still answers most.
+func TestQuickThresholdHolds(t *testing.T) {
+	for _, c := range []struct {
+		held, classes int
+		first         float64
+	}{{40, 5, 0.2}, {100, 2, 0.1}, {300, 10, 0.03}} {
+		const draws = 40
+		fresh, missed, meanPassed := glances(1000, 10000, c.classes, c.first, 0.6), 0, 0.0
+		for seed := range uint64(draws) {
+			passed, changed, ofFirst := changes(fresh, cascade.QuickThreshold(glances(seed, c.held, c.classes, c.first, 0.6), nil))
+			if meanPassed += passed / draws; changed > 0.005 || ofFirst > 0.02 {
+				missed++
+			}
+		}
+		if missed > draws/10 || meanPassed > cascade.MostPassed {
+			t.Errorf("%+v: %d of %d thresholds change too many answers, and they pass on %.2f", c, missed, draws, meanPassed)
+		}
+	}
+}
+
+// TestQuickThresholdSeesABlindSpot: a defect that vanishes at half the size counts, even if only the learned images have it.
+func TestQuickThresholdSeesABlindSpot(t *testing.T) {
+	held, learned := glances(1, 100, 2, 0, 0.3), glances(2, 1000, 2, 0, 0.3)
+	defect := cascade.Glance{Student: []float32{4, 0}, Quick: []float32{0, 4}}
+	if usual := cascade.QuickThreshold(held, learned); usual > 2 {
+		t.Errorf("without the defect, the threshold is %v", usual)
+	}
+	if got := cascade.QuickThreshold(held, append(learned, defect)); got <= 4 {
+		t.Errorf("the threshold %v lets the defect pass", got)
+	}
+	defect.Novel = true
+	if got := cascade.QuickThreshold(held, append(learned, defect)); got > 2 {
+		t.Errorf("a novel image goes to the student anyway, but has raised the threshold to %v", got)
+	}
+}
+
+func TestWithoutTeacher(t *testing.T) {
+	for limit, want := range map[float64]string{0: cascade.Quick, 12: cascade.Student, 6: cascade.Quick, 1: cascade.Quick} {
+		o := cascade.Options{Student: cascade.Cost{Milliseconds: 10}, Quick: &cascade.Cost{Milliseconds: 5}, Limit: cascade.Cost{Milliseconds: limit}}
+		if got, reason := o.WithoutTeacher(); got != want || strings.Contains(reason, "no model is within") != (limit == 1) {
+			t.Errorf("within %v ms: %s, since %s", limit, got, reason)
+		}
 	}
 }

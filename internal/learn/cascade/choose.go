@@ -20,6 +20,7 @@ type Cost struct{ Milliseconds, Megabytes float64 }
 type Options struct {
 	Student, Teacher, Limit Cost
 
+	Quick *Cost    // the mean, of the student after its quick student; nil: it has none
 	Lead  *float64 // the teacher's in accuracy or skill; nil: not measured
 	Curve *Curve   // nil: there can be no cascade
 }
@@ -76,4 +77,21 @@ func (o Options) Choose() (model, reason string) {
 		return Cascade, "it is the cheapest model that should be within a point of the most accurate"
 	}
 	return Teacher, "it is the most accurate model"
+}
+
+// QuickReason says why the model with a quick student is chosen.
+const QuickReason = "it is the cheapest model that should be within half a point of the student"
+
+// WithoutTeacher is Choose among the student alone and the student after its quick student, which must exist. A limit asks for the most accurate model.
+func (o Options) WithoutTeacher() (model, reason string) {
+	switch over := o.exceeded(o.Student); {
+	case o.Limit == Cost{}:
+		return Quick, QuickReason
+	case over == "":
+		return Student, "no model that is clearly more accurate is within the limits"
+	case o.exceeded(*o.Quick) == "":
+		return Quick, "it is the most accurate model within " + over
+	default:
+		return Quick, "no model is within " + over + ", and it comes nearest"
+	}
 }

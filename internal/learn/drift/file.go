@@ -39,6 +39,12 @@ func (r *Reference) Tensors() (tensors []safetensors.Tensor) {
 	return tensors
 }
 
+// In reports whether a file has a Reference, beside other things.
+func In(f *safetensors.File) bool {
+	_, found := f.Lookup("centres")
+	return found
+}
+
 // Get reads a file's Reference, which must be for features of some width.
 func Get(f *safetensors.File, width int) (r *Reference, err error) {
 	var scalars []float32

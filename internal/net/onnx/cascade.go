@@ -17,8 +17,9 @@ type Cascade struct {
 	Threshold        float64
 }
 
-// The prefixes of the two networks' tensors.
+// The prefixes of the networks' tensors.
 const (
+	quickScope   = "quick/"
 	studentScope = "student/"
 	teacherScope = "teacher/"
 )
@@ -39,37 +40,46 @@ func WriteCascade(c Cascade, options Options) ([]byte, error) {
 	w.declare(encode.Images, c.Student.Net.Values[0])
 	w.declare(encode.TeacherImages, c.Teacher.Net.Values[0])
 	w.node("Identity", []string{encode.Images}, studentScope+encode.Images)
-	if err := w.include(studentScope, c.Student); err != nil {
+	if _, err := w.include(studentScope, c.Student, w.Options, nil); err != nil {
 		return nil, err
 	}
-	n, own := nodes{w, "cascade"}, studentScope+encode.Probabilities
-	unsure := n.unsure(studentScope+encode.Logits, c.Threshold)
+	unsure := nodes{w, "cascade"}.unsure(studentScope+encode.Logits, c.Threshold)
+	if err := w.passOn(unsure, studentScope+encode.Probabilities, encode.TeacherImages, teacherScope, c.Teacher, nil); err != nil {
+		return nil, err
+	}
+	return w.model(Opset, options.Version, options.Metadata), nil
+}
+
+// passOn adds the outputs of a file with two stages. The second one computes the unsure rows of some images, and its probabilities replace those of the first.
+func (w *writer) passOn(unsure, own, images, scope string, second Member, stored weightsBySum) error {
+	n, classes := nodes{w, "cascade"}, second.Net.Shape(graph.Logits).C
 	w.outputOf(w.node("Cast", []string{unsure}, encode.AnsweredBy, integer("to", elementInt64)), elementInt64, batch)
 	chosen := n.transpose("rows", n.to("found", "NonZero", unsure), 1, 0) // [K, 1]
 	some := w.node("Cast", []string{n.to("count", "Size", chosen)}, "cascade/some", integer("to", elementBool))
 
 	outer := w.nodes
 	w.nodes = nil
-	w.node("GatherND", []string{encode.TeacherImages, chosen}, teacherScope+encode.Images)
-	if err := w.include(teacherScope, c.Teacher); err != nil {
-		return nil, err
+	w.node("GatherND", []string{images, chosen}, scope+encode.Images)
+	if _, err := w.include(scope, second, w.Options, stored); err != nil {
+		return err
 	}
-	asked := w.branch("then_branch", n.to("merged", "ScatterND", own, chosen, teacherScope+encode.Probabilities), batch, classes)
+	asked := w.branch("then_branch", n.to("merged", "ScatterND", own, chosen, scope+encode.Probabilities), batch, classes)
 	spared := w.branch("else_branch", n.to("kept", "Identity", own), batch, classes)
 	w.nodes = outer
 	w.output(w.node("If", []string{some}, encode.Probabilities, asked, spared), batch, classes)
-	return w.model(Opset, options.Version, options.Metadata), nil
+	return nil
 }
 
-// include adds a member's nodes and weights, whose names all get a prefix. The member reads its images under that prefix too.
-func (w *writer) include(scope string, m Member) error {
-	options := w.Options
+// include adds a member's nodes and weights, whose names all get a prefix. The member reads its images under that prefix too. It leaves out the weights that
+// are stored already, unless that is nil, and returns the name of the member's pooled features.
+func (w *writer) include(scope string, m Member, options Options, stored weightsBySum) (pooled string, err error) {
 	options.Readout = m.Readout
-	member, err := write(m.Net, options, file{scope: scope, nodes: w.nodes, tensors: w.tensors})
-	if err == nil {
-		w.nodes, w.tensors = member.nodes, member.tensors
+	member, err := write(m.Net, options, file{scope: scope, nodes: w.nodes, tensors: w.tensors, stored: stored, aliases: map[string]string{}})
+	if err != nil {
+		return "", err
 	}
-	return err
+	w.nodes, w.tensors = member.nodes, member.tensors
+	return member.scoped(member.names[m.Net.Value(graph.Pooled)]), nil
 }
 
 // unsure returns whether each image's two largest logits are closer than a threshold, bool [N].

@@ -1,6 +1,9 @@
 package onnx
 
 import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -81,7 +84,13 @@ type file struct {
 	known                           map[string]bool
 	half                            bool   // filters are float16, which the file itself makes float32
 	scope                           string // the prefix of all tensors' names, which keeps two networks apart
+
+	stored  weightsBySum      // nil unless two networks share their weights
+	aliases map[string]string // the full names of this scope's tensors that were stored before
 }
+
+// weightsBySum has the full names of a file's tensors, by the checksums of their contents.
+type weightsBySum map[[sha256.Size]byte]string
 
 // node returns its output, whose name it has, too.
 func (g *file) node(operator string, in []string, out string, attributes ...attribute) string {
@@ -111,7 +120,7 @@ func (g *file) scoped(name string) string {
 	if name == "" {
 		return ""
 	}
-	return g.scope + name
+	return cmp.Or(g.aliases[name], g.scope+name)
 }
 
 // branch removes all nodes, and returns them as an attribute of If with one output. The weights stay in the main graph, where a branch can read them.
@@ -147,10 +156,24 @@ func (g *file) raw(name string, element int, shape []int, data []byte) bool {
 		m.number(1, d)
 	}
 	m.number(2, element)
+	if g.stored != nil && g.shares(name, sha256.Sum256(append(fmt.Append(nil, element, shape), data...))) {
+		return true
+	}
 	m.text(8, g.scoped(name))
 	m.bytes(9, data)
 	g.tensors.bytes(5, m)
 	return true
+}
+
+// shares reports whether the file has a tensor with some contents already. The name then stands for that one.
+func (g *file) shares(name string, contents [sha256.Size]byte) bool {
+	first, found := g.stored[contents]
+	if found {
+		g.aliases[name] = first
+	} else {
+		g.stored[contents] = g.scoped(name)
+	}
+	return found
 }
 
 func (g *file) scalar(name string, v float32) string { return g.tensor(name, nil, []float32{v}) }

@@ -24,7 +24,7 @@ type Prediction struct {
 	None    bool     `json:"none,omitempty"` // the image may show none of the classes
 	Novelty *float64 `json:"novelty,omitempty"`
 
-	AnsweredBy string `json:"answered_by,omitempty"` // of a cascade: student or teacher
+	AnsweredBy string `json:"answered_by,omitempty"` // of a cascade: quick, student or teacher
 }
 
 // Predict returns a Prediction.

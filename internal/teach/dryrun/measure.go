@@ -47,3 +47,16 @@ func CostOf(m *model.Model) (*wire.Cost, error) {
 	}
 	return c, nil
 }
+
+// CostOfQuick returns the milliseconds that a student's quick student takes for an image.
+func CostOfQuick(m *model.Model) (float64, error) {
+	half, err := m.Halved()
+	if err != nil {
+		return 0, err
+	}
+	c, err := CostOf(half)
+	if err != nil {
+		return 0, err
+	}
+	return c.Milliseconds, nil
+}

@@ -71,34 +71,86 @@ func TestCascadeInONNXRuntime(t *testing.T) {
 		var file exporter.Summary
 		args := []string{"export", best, "--json", "--for", c.target, "--out", filepath.Join(folder, "best.onnx")}
 		testfile.JSON(t, []byte(worker(t, append(args, c.share...)...)), &file)
-		var got struct {
-			Probabilities [][]float64
-			By, Computed  []int
-		}
+		var got stagedAnswers
 		inSamples(t, runCascade, map[string]any{"Folder": folder, "Usage": file.Usage, "Images": images}, &got)
 		lines := slices.Collect(strings.Lines(worker(t, slices.Concat([]string{"classify", best, "--json", "--top", "10"}, c.share, images)...)))
-		if len(got.By) != 2*len(lines) {
-			t.Fatalf("%+v: %d answers for %d images", c, len(got.By), len(lines))
-		}
-		unsure, worst := 0, 0.0
-		for i, by := range got.By {
-			var want classes.Prediction
-			testfile.JSON(t, []byte(lines[i%len(lines)]), &want)
-			if name := []string{cascade.Student, cascade.Teacher}[by]; name != want.AnsweredBy || len(want.Classes) != len(file.Classes) {
-				t.Fatalf("%+v: answer %d is the %s's, want %+v", c, i, name, want)
-			}
-			for _, guess := range want.Classes {
-				worst = max(worst, math.Abs(got.Probabilities[i][slices.Index(file.Classes, guess.Class)]-guess.Probability))
-			}
-			if i < len(lines) {
-				unsure += by
-			}
-		}
-		if t.Logf("%+v: %d unsure images, difference %.2g", c, unsure, worst); !(worst < 1e-4) || unsure < c.least || unsure > c.most {
-			t.Errorf("%+v: %d images went to the teacher, and the probabilities differ by %.2g", c, unsure, worst)
+		unsure := got.compare(t, lines, file.Classes, cascade.Student, cascade.Teacher)
+		if unsure < c.least || unsure > c.most {
+			t.Errorf("%+v: %d images went to the teacher", c, unsure)
 		}
 		if want := []int{unsure}[:min(1, unsure)]; !slices.Equal(got.Computed, want) {
 			t.Errorf("%+v: the teacher computed batches of %v images, want %v", c, got.Computed, want)
 		}
 	}
+}
+
+// runQuick runs the sample code of a file with a quick student on each image, and then the file on all of them as one batch.
+const runQuick = `
+import json, os, shutil, sys, numpy as np
+task = json.load(sys.stdin)
+os.chdir(task["Folder"])
+runs = []
+for image in task["Images"]:
+    shutil.copy(image, "image.jpg")
+    runs.append({"print": lambda *_: None})
+    exec(task["Usage"], runs[-1])
+probabilities, by = runs[0]["net"].run(["probabilities", "answered_by"], {"images": np.concatenate([run["images"] for run in runs])})
+print(json.dumps({
+    "Probabilities": [run["probabilities"].tolist() for run in runs] + probabilities.tolist(),
+    "By": [int(run["answered_by"]) for run in runs] + by.tolist(),
+}))
+`
+
+// TestQuickStudentInONNXRuntime is TestCascadeInONNXRuntime for a quick student, which passes on novel images too.
+func TestQuickStudentInONNXRuntime(t *testing.T) {
+	t.Parallel()
+	home := filepath.Join(clothes(t, 4), "few", "train")
+	run := testcascade.Quicken(t, testcascade.Run(t, filepath.Join(testcluster.Root(), "deploy", "examples", "fashion-teacher")), 1, home)
+	m, err := inference.Open(t.Context(), run)
+	if err != nil {
+		t.Fatal(err)
+	}
+	testfile.Write(t, filepath.Join(run, "student", model.ConfidenceFile), fmt.Appendf(nil, `{"version": 1, "student": %q, "temperature": 2.5}`, m.Digest))
+	images, _ := filepath.Glob(filepath.Join(clothes(t, 6), "few", "train", "*", "*"))
+	lines := slices.Collect(strings.Lines(worker(t, slices.Concat([]string{"classify", run, "--json", "--top", "10"}, images)...)))
+	for _, target := range []string{"", "onnxruntime"} {
+		folder := t.TempDir()
+		var file exporter.Summary
+		testfile.JSON(t, []byte(worker(t, "export", run, "--quick", "--json", "--for", target, "--out", filepath.Join(folder, "quick.onnx"))), &file)
+		var got stagedAnswers
+		inSamples(t, runQuick, map[string]any{"Folder": folder, "Usage": file.Usage, "Images": images}, &got)
+		if passed := got.compare(t, lines, file.Classes, cascade.Quick, cascade.Student); passed < 5 || passed > len(images)-5 {
+			t.Errorf("%q: %d of %d images went to the student", target, passed, len(images))
+		}
+	}
+}
+
+// stagedAnswers are a file's answers for some images one by one, and then for the same images as a batch.
+type stagedAnswers struct {
+	Probabilities [][]float64
+	By, Computed  []int
+}
+
+// compare checks them against the lines of classify, and returns how many images the second stage has answered.
+func (got stagedAnswers) compare(t *testing.T, lines, names []string, stages ...string) (passed int) {
+	t.Helper()
+	if len(got.By) != 2*len(lines) {
+		t.Fatalf("%d answers for %d images", len(got.By), len(lines))
+	}
+	for i, by := range got.By {
+		var want classes.Prediction
+		testfile.JSON(t, []byte(lines[i%len(lines)]), &want)
+		if stages[by] != want.AnsweredBy || len(want.Classes) != len(names) {
+			t.Fatalf("answer %d is the %s's, want %+v", i, stages[by], want)
+		}
+		for _, guess := range want.Classes {
+			if p := got.Probabilities[i][slices.Index(names, guess.Class)]; !(math.Abs(p-guess.Probability) < 1e-4) {
+				t.Errorf("answer %d has %v, want %+v", i, p, guess)
+			}
+		}
+		if i < len(lines) {
+			passed += by
+		}
+	}
+	return passed
 }

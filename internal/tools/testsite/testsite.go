@@ -19,7 +19,17 @@ func Settle(t testing.TB, modelFolder, home string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	set, err := argument.Open(t.Context(), []string{home}, nil)
+	f := Features(t, m, home)
+	file := &safetensors.File{Metadata: map[string]string{"student": m.Digest}, Tensors: drift.Fit(vector.Flat(f.Values, f.Width)).Tensors()}
+	if err := safetensors.Put(t.Context(), m.Folder, drift.File, file); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Features are those of the images of a folder or an archive.
+func Features(t testing.TB, m *model.Model, images string) model.Features {
+	t.Helper()
+	set, err := argument.Open(t.Context(), []string{images}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -28,8 +38,5 @@ func Settle(t testing.TB, modelFolder, home string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	file := &safetensors.File{Metadata: map[string]string{"student": m.Digest}, Tensors: drift.Fit(vector.Flat(f.Values, f.Width)).Tensors()}
-	if err := safetensors.Put(t.Context(), m.Folder, drift.File, file); err != nil {
-		t.Fatal(err)
-	}
+	return f
 }

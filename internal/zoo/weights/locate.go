@@ -23,6 +23,9 @@ var candidates = []string{
 // headFile is the classifier that pupil fit-head leaves next to weights.
 const headFile = "head.safetensors"
 
+// studentFolder is where a run leaves its student.
+const studentFolder = "student"
+
 // learnedFile is the history that a run leaves next to its student.
 const learnedFile = "learned.json"
 
@@ -46,6 +49,9 @@ func OfTorchvision(ctx context.Context, folder storage.Bucket, file string) (*Mo
 func InFolder(ctx context.Context, folder storage.Bucket, enter func(name string) (storage.Bucket, error)) (*Model, error) {
 	m := &Model{Folder: folder, folder: true}
 	inner, err := m.bestOfRun(ctx)
+	if inner == studentFolder {
+		m.Run = folder
+	}
 	if inner != "" {
 		m.Folder, err = enter(inner)
 	}
@@ -74,7 +80,7 @@ func (m *Model) bestOfRun(ctx context.Context) (string, error) {
 	if has(ConfigFile) || !slices.ContainsFunc([]string{"run.json", "train.json", "summary.json"}, has) {
 		return "", nil
 	}
-	for _, folder := range []string{"best", "student"} { // each gets its config.json last
+	for _, folder := range []string{"best", studentFolder} { // each gets its config.json last
 		if has(folder + "/" + ConfigFile) {
 			return folder, nil
 		}

@@ -50,6 +50,7 @@ type Model struct {
 	Revised string               // digest of the bytes and the preparation, if that is not the earlier one (see Options); else ""
 	Notes   []string             // what was assumed, and what is most likely wrong: whole sentences for the user
 	Folder  storage.Bucket       // where it lies
+	Run     storage.Bucket       // the folder that was named, if that is a run's and stands for its student; else nil
 	File    string               // the file of the weights in it
 	Files   []string             // all that was read of the folder
 	Torch   bool                 // it is a file of PyTorch's, whatever it is called

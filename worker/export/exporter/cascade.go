@@ -24,19 +24,31 @@ type CascadeSummary struct {
 	Images    int     `json:"images,omitempty"`
 }
 
-// checkCascade refuses the options that a cascade's file cannot have.
-func (e *Exporter) checkCascade() error {
-	var what string
+// QuickSummary says how many images the file's quick student passes on.
+type QuickSummary struct {
+	Share  float64 `json:"student_share"` // of the Images, or of the held-out images if that is 0
+	Images int     `json:"images,omitempty"`
+}
+
+// singleStaged names an option that a file with several stages cannot have, or returns "".
+func (e *Exporter) singleStaged() string {
 	switch {
 	case e.Target != "" && e.Target != "onnxruntime":
-		what = "--for " + e.Target
+		return "--for " + e.Target
 	case e.ending == safetensors:
-		what = "safetensors"
+		return "safetensors"
 	case export.Precision(e.Precision) != export.Float32:
-		what = "--precision " + e.Precision
+		return "--precision " + e.Precision
 	case e.Novelty != "":
-		what = "--novelty"
-	default:
+		return "--novelty"
+	}
+	return ""
+}
+
+// checkCascade refuses the options that a cascade's file cannot have.
+func (e *Exporter) checkCascade() error {
+	what := e.singleStaged()
+	if what == "" {
 		return nil
 	}
 	return usage.Errorf("this model is a cascade, which cannot be exported with %s; export its student, FOLDER/student in the folder of the training, "+
@@ -61,12 +73,38 @@ func (e *Exporter) cascadeFiles(ctx context.Context, key string, c export.Config
 	if teacher.Config.Int8 {
 		e.console.Note("the file has the teacher in float32, so it is larger than the cascade's folder, and a close call may go the other way than in predict")
 	}
+	return e.stagedFiles(ctx, key, c, s, both.ONNX)
+}
+
+// quickFiles is cascadeFiles for a student with its quick student.
+func (e *Exporter) quickFiles(ctx context.Context, key string, c export.Config, s *Summary) ([]export.File, error) {
+	switch what := e.singleStaged(); {
+	case e.cascade != nil && e.cascade.Classifier.Cascade() != nil:
+		return nil, usage.Errorf("--quick: the file of a cascade has only its student and its teacher; leave the flag out")
+	case e.cascade == nil:
+		return nil, usage.Errorf("--quick: this model has no quick student; give its run's folder, after pupil eval RUN --best=quick if the run has none")
+	case what != "":
+		return nil, usage.Errorf("--quick does not work with %s; it takes ONNX in float32, plain or --for onnxruntime", what)
+	}
+	own, first := e.cascade.Model, e.cascade.Classifier.Quick()
+	c.Detector = nil
+	both := export.Quick{
+		Student: export.Member{Network: own.Network, State: own.State, Config: c},
+		Weights: first.Weights, Bias: first.Bias, Detector: first.Detector, Threshold: first.Threshold,
+	}
+	s.describe(e.task, c)
+	s.Features, s.Usage, s.Quick = 0, both.Usage(key), &QuickSummary{Share: first.Share}
+	return e.stagedFiles(ctx, key, c, s, both.ONNX)
+}
+
+// stagedFiles measures and encodes a file with two stages.
+func (e *Exporter) stagedFiles(ctx context.Context, key string, c export.Config, s *Summary, encode func() ([]byte, error)) ([]export.File, error) {
 	if len(e.Images) > 0 { // the run's held-out images have set the threshold, and a refit may have learned them
 		if err := e.measureCascade(ctx, c.Classes(), s); err != nil {
 			return nil, err
 		}
 	}
-	data, err := both.ONNX()
+	data, err := encode()
 	files := []export.File{{Name: key, Data: data}}
 	if t := e.target; t != nil {
 		files = append(files, export.File{Name: t.LabelsOf(key), Data: t.Names(c.Classes())})
@@ -117,7 +155,9 @@ func (e *Exporter) measureCascade(ctx context.Context, renamed []string, s *Summ
 	}
 	inference.SayExcluded(meter.Notice, e.cascade.Memory, scoring.Excluded, s.Measured)
 	inference.Unmeasured(scoring.Unknown).Print(meter.Notice, s.Measured, inference.UnknownClass)
-	if scoring.Answered > 0 {
+	if scoring.Answered > 0 && s.Quick != nil {
+		s.Quick.Images, s.Quick.Share = scoring.Answered, 1-float64(scoring.ByQuick)/float64(scoring.Answered)
+	} else if scoring.Answered > 0 {
 		s.Cascade.Images, s.Cascade.Share = scoring.Answered, float64(scoring.ByTeacher)/float64(scoring.Answered)
 	}
 	return nil
@@ -128,10 +168,23 @@ func (c *CascadeSummary) text() string {
 	if c == nil {
 		return ""
 	}
-	of := "the held-out images"
-	if c.Images > 0 {
-		of = imageCount(c.Images, false)
+	return fmt.Sprintf("the teacher answers %s, and runs only for those; --teacher-share changes that\n"+
+		"the file takes each image twice, prepared for the student and for the teacher", shareOf(c.Share, c.Images))
+}
+
+// text says how often the student runs. q may be nil.
+func (q *QuickSummary) text() string {
+	if q == nil {
+		return ""
 	}
-	return fmt.Sprintf("the teacher answers %.0f%% of %s, and runs only for those; --teacher-share changes that\n"+
-		"the file takes each image twice, prepared for the student and for the teacher", 100*c.Share, of)
+	return fmt.Sprintf("the student answers %s, and runs only for those", shareOf(q.Share, q.Images))
+}
+
+// shareOf describes a share of so many images or, with 0, of the held-out ones.
+func shareOf(share float64, images int) string {
+	of := "the held-out images"
+	if images > 0 {
+		of = imageCount(images, false)
+	}
+	return fmt.Sprintf("%.0f%% of %s", 100*share, of)
 }

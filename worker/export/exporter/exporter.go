@@ -37,6 +37,7 @@ type Options struct {
 	Shape     string   // of a dense file's input: WIDTHxHEIGHT or AnyShape; "": that of the student's usual images
 	Name      string   // of firmware's files, and the prefix of their C names; "": model
 	Threshold *float64 // the score below which the file drops answers; nil: the student's
+	Quick     bool     // The file has the model's quick student too.
 
 	TeacherShare *float64           // as inference.Choice has it
 	Prior        string             // likewise
@@ -65,8 +66,9 @@ type Exporter struct {
 	input   image.Point    // of a dense file's network
 	frame   image.Point    // of a file for yolo that halves it; else zero
 
-	head    *model.Head      // nil: the exported classifier is none
-	cascade *model.Predictor // if the exported classifier is a cascade's; else nil
+	head     *model.Head      // nil: the exported classifier is none
+	cascade  *model.Predictor // if the file has several stages; else nil
+	hasQuick bool             // The model has a quick student, whether or not the file gets it.
 }
 
 // New checks what can be checked without the student.
@@ -180,10 +182,14 @@ func (e *Exporter) Export(ctx context.Context, m *model.Model) (*Summary, error)
 		return nil, err
 	}
 	var files []export.File
-	if e.cascade != nil {
+	switch {
+	case e.Quick:
+		files, err = e.quickFiles(ctx, key, c, s)
+	case e.cascade != nil:
 		files, err = e.cascadeFiles(ctx, key, c, s)
-	} else {
+	default:
 		files, err = e.studentFiles(ctx, key, m, &c, trained, s)
+		s.unusedQuick = e.hasQuick && e.singleStaged() == ""
 	}
 	if err != nil {
 		return nil, err

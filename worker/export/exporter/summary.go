@@ -39,6 +39,7 @@ type Summary struct {
 	ScaledHeight int `json:"scaled_height,omitempty"`
 
 	Cascade *CascadeSummary `json:"cascade,omitempty"` // the other fields then describe the student and its input
+	Quick   *QuickSummary   `json:"quick,omitempty"`
 
 	SameInterface bool `json:"same_interface,omitempty"` // the input and outputs are those of the ONNX file that the student was made from
 
@@ -55,8 +56,8 @@ type Summary struct {
 	Swift     string           `json:"swift,omitempty"`  // and on iOS
 	Quality
 
-	outputs                                                    string // see task.Export.Summary
-	page, padded, oneShape, byClass, unusedDetector, makesGrey bool
+	outputs                                                                 string // see task.Export.Summary
+	page, padded, oneShape, byClass, unusedDetector, unusedQuick, makesGrey bool
 }
 
 // Quality says how good an exported file is.
@@ -136,12 +137,14 @@ func (s *Summary) Print(w io.Writer) {
 	if s.Width > 0 {
 		gives, names = s.Task+" of "+plural.Count(len(s.Classes), "class"), "class"
 	}
-	if s.Cascade != nil {
+	if s.Cascade != nil || s.Quick != nil {
 		gives = "a cascade for " + plural.Count(len(s.Classes), "class")
 	}
 	say(true, "%s: %.2f MB, %s", s.File, float64(s.Bytes)/1e6, gives)
 	s.Quality.print(w)
 	say(s.Cascade != nil, "%s", s.Cascade.text())
+	say(s.Quick != nil, "%s", s.Quick.text())
+	say(s.unusedQuick, "this is the student alone; --quick adds its quick student, for ONNX Runtime")
 	say(s.Side > 0 && s.Reduced != nil, "the precisions were compared on images resized to %d x %d pixels", s.Width, s.Height)
 	say(s.Side > 0, "it takes whole images in their own proportions, resized to %d pixels on the shorter side", s.Side)
 	shapes := "another --shape, or any"

@@ -66,7 +66,8 @@ func (s *Service) changes(ctx context.Context, m *model.Model) (all []*change, e
 		}
 	}
 	if m.Folder != nil && s.Words.Classes == nil {
-		all = append(all, &change{name: cascade.File, bucket: m.Folder, key: cascade.File, read: classifier})
+		all = append(all, &change{name: cascade.File, bucket: m.Folder, key: cascade.File, read: classifier},
+			&change{name: cascade.QuickFile, bucket: m.QuickFolder(), key: cascade.QuickFile, read: classifier})
 	}
 	switch s.Head {
 	case inference.NoHead, inference.OwnHead:

@@ -1,0 +1,101 @@
+package cascade
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"sort"
+
+	"pupil/internal/kernel/vector"
+)
+
+// This file has the rule by which a quick student passes images on to the student. It compares the two networks' answers, so it needs no labels.
+
+// Quick names the first stage of a cascade, and the model in which that stage answers before the student.
+const Quick = "quick"
+
+// QuickFile holds a quick student, in the folder of a run or of its best model.
+const QuickFile = "quick.safetensors"
+
+const (
+	// LeastQuickImages is the fewest held-out images that can set a quick student's threshold.
+	LeastQuickImages = 40
+
+	// LeastQuickSize is the smallest input of a student that has a quick one. Below it, decoding an image takes about as long as the network.
+	LeastQuickSize = 160
+
+	// MostPassed is the largest share of the images that a quick student may pass on. It takes about a third of the student's time, so it then saves a fifth.
+	MostPassed = 0.45
+)
+
+// The shares of new images that may get another answer than the student's.
+const (
+	mostChanged        = Point / 2
+	mostChangedOfClass = 2 * Point
+)
+
+// Glance has both networks' logits for an image, with any bias.
+type Glance struct {
+	Quick, Student []float32
+	Novel          bool // The quick student passes it on whatever its gap.
+}
+
+// drop is by how much the lead of the quick student's answer is smaller in the student's logits. The answers differ if it exceeds the quick student's Gap.
+func (g Glance) drop() float64 {
+	best := vector.Argmax(g.Quick)
+	return Gap(g.Quick) - float64(g.Student[best]-g.Student[rival(g.Student, best)])
+}
+
+// rival returns the class with the largest logit beside one.
+func rival(logits []float32, class int) int {
+	others := slices.Clone(logits)
+	others[class] = float32(math.Inf(-1))
+	return vector.Argmax(others)
+}
+
+// QuickThreshold returns the least gap at which a quick student may answer. There must be some held-out images; the learned ones are optional.
+//
+// A hundred held-out images show hardly any changed answers, but each shows how far the student's logits fall from the quick student's. An image's chance
+// of another answer is therefore taken as the share of all drops that exceed its gap. The drops are first enlarged by two standard errors of their scale.
+// The learned images are too easy for that, but they show where the quick student is blind to a class that is too rare to be held out.
+func QuickThreshold(held, learned []Glance) float64 {
+	const covered = 0.9 // of the drops' sizes, so that the threshold still holds where a prior or a recall has moved the boundaries
+	var drops, sizes []float64
+	for _, g := range held {
+		drop := g.drop() * (1 + 2/math.Sqrt(float64(len(held))))
+		drops, sizes = append(drops, drop), append(sizes, math.Abs(drop))
+	}
+	slices.Sort(drops)
+	slices.Sort(sizes)
+	expected := func(g Glance) (class int, chance float64) {
+		return rival(g.Quick, vector.Argmax(g.Quick)), 1 - float64(sort.SearchFloat64s(drops, Gap(g.Quick)))/float64(len(drops))
+	}
+	observed := func(g Glance) (class int, chance float64) {
+		if class = vector.Argmax(g.Student); class != vector.Argmax(g.Quick) {
+			chance = 1
+		}
+		return class, chance
+	}
+	return max(sizes[int(covered*float64(len(sizes)))], firstUnsafe(held, expected), firstUnsafe(learned, observed))
+}
+
+// firstUnsafe lets the quick student answer ever less certain images, and returns a threshold just above the gap at which too many answers would change, of
+// all images or of those that the student gives one class. risk says which class an image may be lost to, and how probably.
+func firstUnsafe(images []Glance, risk func(Glance) (class int, chance float64)) float64 {
+	const margin = 1.001
+	members, lost, all := map[int]float64{}, map[int]float64{}, 0.0
+	for _, g := range images {
+		members[vector.Argmax(g.Student)]++
+	}
+	for _, g := range slices.SortedStableFunc(slices.Values(images), func(a, b Glance) int { return cmp.Compare(Gap(b.Quick), Gap(a.Quick)) }) {
+		if g.Novel {
+			continue
+		}
+		class, chance := risk(g)
+		lost[class] += chance
+		if all += chance; all > mostChanged*float64(len(images)) || lost[class] > mostChangedOfClass*max(1, members[class]) {
+			return margin * Gap(g.Quick)
+		}
+	}
+	return 0
+}
