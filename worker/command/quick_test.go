@@ -57,7 +57,7 @@ func TestStudentAloneHasTheLastWord(t *testing.T) {
 	t.Parallel()
 	run, photos := quickRun(t, ""), clothes(t, 0, 8, wardrobe...)
 	own := filepath.Join(run, "student")
-	if printed(t, extractCommand(), run, photos, "--json") != printed(t, extractCommand(), own, photos, "--json") {
+	if printed(t, extractCommand(), run, photos) != printed(t, extractCommand(), own, photos) {
 		t.Error("the run's features are not the student's")
 	}
 	for _, flag := range []string{"--explain=" + t.TempDir(), "--min-confidence=0.9", "--size=32"} {

@@ -95,6 +95,9 @@ func (s *Server) work(ctx context.Context, upload *upload, q question, images []
 	if err == nil && q.predictor != nil && q.served.cascade() != nil {
 		err = s.consult(ctx, q.served, images, answers, func() { release(); upload.exempt() })
 	}
+	if err == nil && q.predictor != nil {
+		s.metrics.stages.count(answers)
+	}
 	if err == nil {
 		s.watchSite(q, images, answers)
 		use(ctx, answers)
@@ -119,7 +122,7 @@ func (s *Server) predictOne(ctx context.Context, upload *upload, q question, ima
 func (s *Server) consult(ctx context.Context, served *served, images []img, answers []answer, leave func()) error {
 	referrals := make([]*referral, len(answers))
 	for i, a := range answers {
-		if a.err != nil || a.ByQuick || !served.cascade().Unsure(a.Logits) {
+		if a.err != nil || !served.cascade().Unsure(a.Logits) {
 			continue
 		}
 		r := &referral{ctx: ctx, image: images[i].data, done: make(chan *model.Result, 1)}
@@ -134,7 +137,6 @@ func (s *Server) consult(ctx context.Context, served *served, images []img, answ
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return s.late(ctx)
 	}
-	s.teacher.metrics.count(answers)
 	return nil
 }
 

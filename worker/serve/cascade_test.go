@@ -195,4 +195,5 @@ func TestQuickStudentAnswersAsPredictDoes(t *testing.T) {
 		}
 	}
 	r.shows("/v1/info", `"student_share":0.25`)
+	r.shows("/metrics", `answers_total{answered_by="quick"} 2`, `answers_total{answered_by="student"} 3`)
 }

@@ -7,10 +7,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"pupil/internal/learn/cascade"
+	"pupil/internal/model"
 )
 
 // metrics are what /metrics reports.
 type metrics struct {
+	stages   stageCounts
 	registry *prometheus.Registry
 	requests *prometheus.CounterVec
 	seconds  *prometheus.HistogramVec
@@ -52,28 +54,41 @@ func (m *metrics) addSiteShift(shift func() float64) {
 }
 
 // teacherMetrics are what /metrics adds for a cascade.
-type teacherMetrics struct {
-	byStudent, byTeacher atomic.Int64 // answers
-	overflows            *prometheus.CounterVec
+// stageCounts are the numbers of predictions that each stage of a cascade has given.
+type stageCounts struct{ quick, student, teacher atomic.Int64 }
+
+// addStages publishes the counts of the stages that a classifier has, if there are several. The classifier may be nil.
+func (m *metrics) addStages(c *model.Classifier) {
+	if c == nil || c.Quick() == nil && c.Cascade() == nil {
+		return
+	}
+	add := func(stage string, count *atomic.Int64) {
+		m.registry.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{
+			Name: "pupil_serve_answers_total", Help: "Predictions of a cascade, by the network that gave them.", ConstLabels: prometheus.Labels{"answered_by": stage},
+		}, func() float64 { return float64(count.Load()) }))
+	}
+	if add(cascade.Student, &m.stages.student); c.Quick() != nil {
+		add(cascade.Quick, &m.stages.quick)
+	}
+	if c.Cascade() != nil {
+		add(cascade.Teacher, &m.stages.teacher)
+	}
 }
 
-func newTeacherMetrics(registry *prometheus.Registry, pending func() float64) *teacherMetrics {
+type teacherMetrics struct{ overflows *prometheus.CounterVec }
+
+func newTeacherMetrics(registry *prometheus.Registry, answers *stageCounts, pending func() float64) *teacherMetrics {
 	m := &teacherMetrics{overflows: prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "pupil_serve_teacher_overflows_total", Help: "Unsure images that the student answered in the teacher's place, by reason.",
 	}, []string{"reason"})}
 	for _, reason := range []string{overflowFull, overflowTimeout, overflowError} {
 		m.overflows.WithLabelValues(reason)
 	}
-	for by, count := range map[string]*atomic.Int64{cascade.Student: &m.byStudent, cascade.Teacher: &m.byTeacher} {
-		registry.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{
-			Name: "pupil_serve_answers_total", Help: "Predictions of a cascade, by the network that gave them.", ConstLabels: prometheus.Labels{"answered_by": by},
-		}, func() float64 { return float64(count.Load()) }))
-	}
 	share := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "pupil_serve_teacher_share", Help: "The teacher's share of a cascade's predictions since the server started.",
 	}, func() float64 {
-		taught := m.byTeacher.Load()
-		return float64(taught) / float64(max(1, taught+m.byStudent.Load()))
+		taught := answers.teacher.Load()
+		return float64(taught) / float64(max(1, taught+answers.student.Load()+answers.quick.Load()))
 	})
 	queue := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "pupil_serve_teacher_queue_images", Help: "Images that wait for the teacher, or that it is computing.",
@@ -83,12 +98,15 @@ func newTeacherMetrics(registry *prometheus.Registry, pending func() float64) *t
 }
 
 // count records who has given each answer.
-func (m *teacherMetrics) count(answers []answer) {
+func (c *stageCounts) count(answers []answer) {
 	for _, a := range answers {
-		if a.Teacher != nil {
-			m.byTeacher.Add(1)
-		} else if a.err == nil {
-			m.byStudent.Add(1)
+		switch {
+		case a.Teacher != nil:
+			c.teacher.Add(1)
+		case a.ByQuick:
+			c.quick.Add(1)
+		case a.err == nil:
+			c.student.Add(1)
 		}
 	}
 }

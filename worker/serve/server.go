@@ -58,6 +58,7 @@ func New(m *model.Model, classifier *model.Classifier, g *gallery.Gallery, c Con
 	if err := errors.Join(s.Replace(classifier, g), s.SetTokens(c.Tokens)); err != nil {
 		return nil, err
 	}
+	s.metrics.addStages(classifier)
 	s.metrics.addSiteShift(func() float64 { return s.served.Load().site.shift() })
 	if s.logger == nil {
 		s.logger = slog.New(slog.DiscardHandler)

@@ -51,7 +51,7 @@ func (s *Server) openTeacher(classifier *model.Classifier) error {
 		}
 		t.engines = append(t.engines, e)
 	}
-	t.metrics = newTeacherMetrics(s.metrics.registry, func() float64 { return float64(t.pending.Load()) })
+	t.metrics = newTeacherMetrics(s.metrics.registry, &s.metrics.stages, func() float64 { return float64(t.pending.Load()) })
 	s.teacher = t
 	return nil
 }

@@ -13,7 +13,7 @@ class Train(TypedDict, total=False):
     assume: Names
     "what missing annotations mean: empty or unlabelled for images, background or strokes for unpainted pixels; no-crowds learns crowds as objects, intended accepts implausible labels, and checked lets predicted labels count in a score"
     best: bool | str
-    "also leave FOLDER/best: the most accurate model within --max-ms and --max-mb, or else the cheapest within a point of the most accurate. --best=student, --best=cascade or --best=teacher takes that one"
+    "also leave FOLDER/best: the most accurate model within --max-ms and --max-mb, or else the cheapest within a point of the most accurate. --best=quick, --best=student, --best=cascade or --best=teacher takes that one"
     chip: Text
     "count the memory of a chip's optimised kernels against --ram: esp32-s3"
     classes: Names
@@ -110,7 +110,7 @@ class Update(TypedDict, total=False):
     assume: Names
     "what missing annotations mean: empty or unlabelled for images, background or strokes for unpainted pixels; no-crowds learns crowds as objects, intended accepts implausible labels, and checked lets predicted labels count in a score"
     best: bool | str
-    "also leave FOLDER/best: the most accurate model within --max-ms and --max-mb, or else the cheapest within a point of the most accurate. --best=student, --best=cascade or --best=teacher takes that one"
+    "also leave FOLDER/best: the most accurate model within --max-ms and --max-mb, or else the cheapest within a point of the most accurate. --best=quick, --best=student, --best=cascade or --best=teacher takes that one"
     classes: Names
     "comma-separated names of new classes, for a student that was trained from class names"
     coordinator: Names

@@ -73,6 +73,8 @@ class Export(TypedDict, total=False):
     "float32, or with --for also float16 (half the size), int8 (under a third of the size, and usually faster) or integer (no floating point at all, as --for micro always has it)"
     prior: Text
     "expect the classes to be as frequent as in the training images (labels), or as at the site of this name (default: as the student has learned; that of uneven classes finds all equally well)"
+    quick: bool
+    "let the run's quick student answer the easy images first, in one ONNX file that only other programs can run"
     rename: Items
     "rename a class in the exported file: OLD=NEW, or JSON {\"OLD\": \"NEW\", ...} (repeatable)"
     replace: bool

@@ -66,3 +66,4 @@ evaluate:
   brief: true # and leave further metrics to worker eval
   bank: 2000 # training images in that sample
   exemplars: 20 # images per class that the run keeps, so that coordinator update works without the others
+  quick_student: true # the student answers easy images from a quarter of the pixels, if that changes hardly any answer
