@@ -148,7 +148,7 @@ func (f finished) checkBest(known int) error {
 	case best == job.BestQuick && f.spec.Evaluate.QuickStudent:
 		return nil
 	case best == job.BestQuick:
-		why = fmt.Sprintf("it takes a pretrained student for classes with %d pixels or more, %d held-out images, and no --max-ms", cascade.LeastQuickSize, cascade.LeastQuickImages)
+		why = fmt.Sprintf("it takes a pretrained student for classes with %d pixels or more, %d held-out images, and neither --max-ms nor --min-recall", cascade.LeastQuickSize, cascade.LeastQuickImages)
 	case f.spec.Teacher == nil && f.Teacher == "" && exceeds(firstDelivered, f.spec.Evaluate.MaxMB):
 		why = "no default teacher is within --max-mb"
 	case f.spec.Teacher == nil || !f.spec.FitsHead() || len(s.classes) == 0:

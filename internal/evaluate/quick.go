@@ -45,6 +45,8 @@ func (e *evaluation) unquickened(m *model.Model, c *model.Classifier) string {
 	switch config := m.Config; {
 	case c == nil || !c.Own() || !c.Task().Traits().ByClass || len(c.Classes) < 2 || m.ExpectsFaces(nil):
 		return "only a student that tells classes by itself has one"
+	case e.job.Spec.Evaluate.MinRecall != "" || c.Recalls() != nil:
+		return "with --min-recall, the student answers alone"
 	case config.Architecture == arch.ONNX || config.Embedding || m.State.Ranges != nil:
 		return "its network is made for one size"
 	case config.Size < cascade.LeastQuickSize || config.Size%2 != 0:
@@ -70,14 +72,14 @@ func (e *evaluation) tryQuick(ctx context.Context, final, measured *model.Model)
 	plain, asked := &model.Predictor{Model: measured, Classifier: c}, e.job.Spec.Evaluate.Best == job.BestQuick
 	const slow = "too many images need the student's pixels"
 	uncorrected := &model.Quick{Weights: make([]float32, len(c.Classes)*measured.FeatureWidth()), Bias: make([]float32, len(c.Classes))}
-	if !asked && e.calibrateQuick(plain.WithQuick(uncorrected), held, sighting{}).passed(0) > hopeless {
+	if !asked && calibrateQuick(plain.WithQuick(uncorrected), held, sighting{}).passed(0) > hopeless {
 		return nil, slow, nil
 	}
 	q, learned, err := e.fitQuick(ctx, measured, held)
 	if err != nil {
 		return nil, "", err
 	}
-	t := e.calibrateQuick(plain.WithQuick(q), held, learned)
+	t := calibrateQuick(plain.WithQuick(q), held, learned)
 	if q.Share = t.passed(0); !asked && q.Share > cascade.MostPassed {
 		return nil, slow, nil
 	}
@@ -158,24 +160,15 @@ func (e *evaluation) fitQuick(ctx context.Context, m *model.Model, held heldSigh
 	return &model.Quick{Weights: fit.Weights, Bias: fit.Bias, Detector: novelty.FitWith(half.Values, half.Width, evidence)}, learned, nil
 }
 
-// calibrateQuick gives a predictor's quick student a threshold that holds at home and at the sites, and both with and without the job's recalls.
-func (e *evaluation) calibrateQuick(p *model.Predictor, held heldSightings, learned sighting) *quickTrial {
+// calibrateQuick gives a predictor's quick student a threshold that holds at home and at the sites.
+func calibrateQuick(p *model.Predictor, held heldSightings, learned sighting) *quickTrial {
 	t, q := &quickTrial{measured: p, scoring: held.home}, p.Classifier.Quick()
 	if len(held.away.full.Labels) >= cascade.LeastImages || len(held.home.full.Labels) == 0 {
 		t.scoring, t.atSites = held.away, true
 	}
-	ways := []*model.Classifier{p.Classifier}
-	if wanted, _ := e.job.Spec.Evaluate.Recalls(); len(wanted) > 0 { // The verdict reports recalls that cannot hold.
-		if moved := new(*p.Classifier); moved.UseRecalls(wanted) == nil {
-			ways = append(ways, moved)
-		}
-	}
-	for _, c := range ways {
-		home, away, known := glances(c, held.home, held.validation), glances(c, held.away), glances(c, learned)
-		q.Threshold = max(q.Threshold, cascade.QuickThreshold(slices.Concat(home, away), known))
-		if len(away) >= cascade.LeastImages {
-			q.Threshold = max(q.Threshold, cascade.QuickThreshold(away, nil))
-		}
+	home, away := glances(p.Classifier, held.home, held.validation), glances(p.Classifier, held.away)
+	if q.Threshold = cascade.QuickThreshold(slices.Concat(home, away), glances(p.Classifier, learned)); len(away) >= cascade.LeastImages {
+		q.Threshold = max(q.Threshold, cascade.QuickThreshold(away, nil))
 	}
 	return t
 }

@@ -19,7 +19,7 @@ import (
 )
 
 // Quick is the quick student, the first stage of a cascade. It is the student's own network on an input of half the height and width, and answers the
-// images that it is sure of. Its corrected logits estimate the student's, so the student's calibration, priors and recalls apply to them too.
+// images that it is sure of. Its corrected logits estimate the student's, so the student's calibration and priors apply to them too.
 type Quick struct {
 	Weights, Bias []float32 // These map its pooled features to a correction of its logits. The weights are [classes, features].
 

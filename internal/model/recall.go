@@ -21,12 +21,14 @@ func (c *Classifier) Points() []confidence.Point { return c.points }
 
 // UseRecalls makes the classifier give some answers as often as their recalls need. nil stands for its default ones.
 // A class gets an offset on its logit, and so other probabilities. A tag or a kind of box gets another threshold.
+// The student then answers without its quick one, whose few changed answers could be as many as a high recall allows.
 // It can be called only once, after any prior has been chosen and any cascade's share.
 func (c *Classifier) UseRecalls(wanted confidence.Recalls) (err error) {
 	if wanted == nil {
 		wanted = c.Recalls()
 	}
 	if len(wanted) > 0 {
+		c.quick = nil
 		err = c.operate(wanted)
 	}
 	if errors.Is(err, confidence.ErrNoScores) {

@@ -52,7 +52,7 @@ func TestQuickStudent(t *testing.T) {
 	answersAlike(t, run, photos, []string{"--threshold=0.6"}, student.Threshold(0.6))
 }
 
-// TestStudentAloneHasTheLastWord: features, heat maps, sorting, another size and "none of these" never come from the quick student.
+// TestStudentAloneHasTheLastWord: features, heat maps, sorting, another size, a recall and "none of these" never come from the quick student.
 func TestStudentAloneHasTheLastWord(t *testing.T) {
 	t.Parallel()
 	run, photos := quickRun(t, ""), clothes(t, 0, 8, wardrobe...)
@@ -65,7 +65,14 @@ func TestStudentAloneHasTheLastWord(t *testing.T) {
 			t.Errorf("with %s, the answers are not the student's", flag)
 		}
 	}
-	all, _ := predictionsOf(t, run, photos, "--threshold=0.9")
+	pointOf(t, run, clothes(t, 10, 30, "Shirt", "Coat"), "--min-recall=Shirt=0.9")
+	if printed(t, predictCommand(), run, photos, "--json") != printed(t, predictCommand(), own, photos, "--json") {
+		t.Error("with a recall, the answers are not the student's")
+	}
+	all, _ := predictionsOf(t, run, photos, "--threshold=0.9", "--min-recall=none")
+	if answeredBy(all)[cascade.Quick] == 0 {
+		t.Error("without the recall, the quick student still answers nothing")
+	}
 	for _, p := range all {
 		if p.AnsweredBy == cascade.Quick && (p.None || p.Classes[0].Probability < 0.9) {
 			t.Errorf("the quick student has answered %+v", p)

@@ -190,7 +190,7 @@ func (r *Recipe) writeEvaluation() {
 // quickens reports whether the run tries a quick student. A student that was chosen to meet --max-ms has none, since a hard image would then take longer.
 func (r *Recipe) quickens() bool {
 	w, p := r.request, r.request.Pictures
-	suits := w.fineTuned && !w.imported && w.traits().Solvable && w.Supervised() && w.rounding() == 0 && w.MaxSize == 0
+	suits := w.fineTuned && !w.imported && w.traits().Solvable && w.Supervised() && w.rounding() == 0 && w.MaxSize == 0 && w.MinRecall == ""
 	return suits && r.rung.size >= cascade.LeastQuickSize && p.Held+p.Spare >= cascade.LeastQuickImages
 }
 

@@ -59,7 +59,7 @@ func rival(logits []float32, class int) int {
 // of another answer is therefore taken as the share of all drops that exceed its gap. The drops are first enlarged by two standard errors of their scale.
 // The learned images are too easy for that, but they show where the quick student is blind to a class that is too rare to be held out.
 func QuickThreshold(held, learned []Glance) float64 {
-	const covered = 0.9 // of the drops' sizes, so that the threshold still holds where a prior or a recall has moved the boundaries
+	const covered = 0.9 // of the drops' sizes, so that the threshold still holds where a prior has moved the boundaries
 	var drops, sizes []float64
 	for _, g := range held {
 		drop := g.drop() * (1 + 2/math.Sqrt(float64(len(held))))
