@@ -3,6 +3,9 @@ package testcluster_test
 // stopServers is a line that a change can add to a page's commands, where the page has the reader stop the servers.
 const stopServers = "# Stop the servers.\n"
 
+// needsQuick is why the commands for a quick student have tests of their own.
+const needsQuick = "a quick student takes more held-out images than the guides have"
+
 // guides are the pages that TestGuides follows. Their samples come from photographs, and their figures say what the test's few images
 // must give instead. Any figure that is not listed must be the page's own, except for timings.
 //
@@ -75,6 +78,7 @@ var guides = []guidePage{
 			"84.4 for the 49%", "... for the 0~50%",
 			"90.1% right  108.7 MB", "80~100% right 27~28 MB",
 		},
+		unrun:  map[string]string{"pupil eval waste": needsQuick},
 		leaves: "cars/best/cascade.json cars/best/teacher cars/student cars-2/best",
 	},
 	{
@@ -86,6 +90,7 @@ var guides = []guidePage{
 			"float32: 95.0%, with int8: 95.0%; the same class: 99.0%", "float32: 80~100%, with int8: 80~100%; the same class: 85~100%",
 			"accuracy: 95.0% of 200", "accuracy: 80~100% of 15",
 		},
+		unrun:  map[string]string{"pupil export waste": needsQuick},
 		leaves: "model.tflite labelmap.txt page/index.html student.onnx best.onnx model.onnx",
 	},
 	{
