@@ -143,6 +143,7 @@ func TestExportOfQuickStudent(t *testing.T) {
 		t.Errorf("%+v in %d bytes, want a share of %v in about %d", s.Quick, s.Bytes, want, alone.Bytes)
 	}
 	failsWith(t, fails(exportCommand(), run, "--quick", "--for=opencv", "--out", file("other")), "does not work with --for opencv")
+	failsWith(t, fails(exportCommand(), run, "--quick", "--head=none", "--out", file("other")), "only with the student's own classifier")
 	succeeds(t, os.Remove(filepath.Join(run, cascade.QuickFile)))
 	failsWith(t, fails(exportCommand(), run, "--quick", "--out", file("other")), "has no quick student")
 }

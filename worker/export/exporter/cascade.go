@@ -81,6 +81,8 @@ func (e *Exporter) quickFiles(ctx context.Context, key string, c export.Config, 
 	switch what := e.singleStaged(); {
 	case e.cascade != nil && e.cascade.Classifier.Cascade() != nil:
 		return nil, usage.Errorf("--quick: the file of a cascade has only its student and its teacher; leave the flag out")
+	case !c.Own:
+		return nil, usage.Errorf("--quick works only with the student's own classifier; leave it out, or use --head %s", inference.OwnHead)
 	case e.cascade == nil && c.Confidence != nil && len(c.Confidence.MinRecall) > 0:
 		return nil, usage.Errorf("--quick: with --min-recall, the student answers alone; leave the flag out")
 	case e.cascade == nil:
