@@ -149,6 +149,7 @@ func (f *jobFlags) addImages(flags *pflag.FlagSet) {
 		"by commas (in addition to those that the labelled images show to matter; docs/views.md)")
 	config.BestFlag(flags, &c.Best, "also leave FOLDER/best: the most accurate model within --max-ms and --max-mb, or else the cheapest within a\n"+
 		"point of the most accurate")
+	config.MinAccuracyFlag(flags, &c.MinAccuracy, "as --best, but FOLDER/best is")
 	config.AddMinRecall(flags, &c.MinRecall, "that of the student that the job goes on from")
 	flags.StringVar(&c.WorkerBinary, "worker-binary", "", "path of the worker executable (default: worker, in the same folder as this program)")
 }
@@ -178,6 +179,9 @@ func checkJobFlags(cmd *cobra.Command, c *plan.Config) error {
 	}
 	if err := errors.Join(checkLimit(cmd, "max-ms", c.MaxMilliseconds), checkLimit(cmd, "max-mb", c.MaxMegabytes)); err != nil {
 		return config.Usage(err)
+	}
+	if c.MinAccuracy > 0 && len(c.Sites)+len(c.MinRecall) > 0 {
+		return config.Usagef("--min-accuracy cannot be combined with --site or --min-recall, for which a run promises no accuracy; use --best in its place")
 	}
 	if c.Start = lineage.Start(c.Start); c.Small && c.Start == plan.None {
 		return config.Usagef("--small and --start-from none both choose the initial weights; use only one of them")

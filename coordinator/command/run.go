@@ -63,7 +63,7 @@ func runCommand() *cobra.Command {
 			"times. Add a worker with `worker join`, or remove one by sending it SIGTERM.\n\n" +
 			"On Ctrl-C, SIGTERM or a closed terminal, the run finishes its step and saves a checkpoint. A second Ctrl-C exits\n" +
 			"immediately. --resume continues the run, even after a crash or with a different number of workers.\n\n" +
-			"Exit codes: 0 the job finished, 1 it failed or was stopped, 2 usage error.",
+			"Exit codes: 0 the job finished, 1 it failed or was stopped, 2 usage error, 5 its model misses evaluate.min_accuracy.",
 		Example: "  pupil run --example\n" +
 			"  pupil run job.yaml --teacher-cache ~/.cache/pupil/teacher --set optimizer.learning_rate=0.02\n" +
 			"  pupil run job.yaml --workers 4 --set steps=40 --set seed=3 --json\n" +
@@ -203,6 +203,9 @@ func (f *runFlags) conclude(w io.Writer, file string, s *evaluate.Summary, faile
 	}
 	if failed == nil && s.Resume != "" {
 		return fmt.Errorf("stopped and saved after step %d of %d; resume with: %s", s.Steps, s.TotalSteps, s.Resume)
+	}
+	if failed == nil && s.Choice.Missed() {
+		return config.ErrShort
 	}
 	return failed
 }

@@ -43,7 +43,7 @@ func trainCommand() *cobra.Command {
 			"submitted. The same run first packs IMAGES that are in a bucket, and FOLDER may then be in one too.\n\n" +
 			"After Ctrl-C or a crash, the same command continues, with other --cores or --workers if you like. Once the student\n" +
 			"is finished, it prints the result again.\n\n" +
-			"Exit codes: 0 the student is finished, 1 training failed or was stopped, 2 usage error.",
+			"Exit codes: 0 the student is finished, 1 training failed or was stopped, 2 usage error, 5 the model misses --min-accuracy.",
 		Example: "  pupil train photos/ flowers --minutes 5\n" +
 			"  pupil predict flowers/student new/\n\n" +
 			"  pupil train photos/ flowers --best --max-ms 100\n" +

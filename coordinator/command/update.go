@@ -37,7 +37,7 @@ func updateCommand() *cobra.Command {
 			"teacher's features of its images, so they are not computed again. Without IMAGES, any labels that you gave them in\n" +
 			"the studio count.\n\n" +
 			"After Ctrl-C or a crash, the same command continues.\n\n" +
-			"Exit codes: 0 the student is finished, 1 training failed or was stopped, 2 usage error.",
+			"Exit codes: 0 the student is finished, 1 training failed or was stopped, 2 usage error, 5 the model misses --min-accuracy.",
 		Example: "  pupil update flowers more-photos/\n" +
 			"  pupil predict flowers-2/student new/\n\n" +
 			"  pupil update flowers few/ spring --unlabelled many/ --minutes 10\n" +

@@ -12,6 +12,7 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
+	"pupil/internal/evaluate/verdict"
 	"pupil/internal/job"
 	"pupil/internal/learn/cascade"
 	"pupil/internal/net/arch"
@@ -100,7 +101,8 @@ type finished struct {
 func (f finished) check(ctx context.Context) error {
 	known, err := f.countLearned(ctx)
 	if err == nil {
-		err = errors.Join(f.checkBest(max(known, f.leaks.Copies)), f.checkCost(ctx), f.checkGroups(ctx))
+		known = max(known, f.leaks.Copies)
+		err = errors.Join(f.checkAccuracy(known), f.checkBest(known), f.checkCost(ctx), f.checkGroups(ctx))
 	}
 	f.checkHoldOut()
 	f.checkTeacher()
@@ -145,9 +147,11 @@ func (f finished) checkBest(known int) error {
 	switch {
 	case best == "" || best == job.BestStudent:
 		return nil
-	case best == job.BestQuick && f.spec.Evaluate.QuickStudent:
+	case best == job.BestInt8 && (choosing == 0 || !f.traits().Solvable || !f.traits().ByClass || len(s.classes) < 2 || f.spec.Student.Integer > 0 || f.spec.Evaluate.MinRecall != ""):
+		why = "it takes a student for classes, held-out images, and neither --integer nor --min-recall; any model takes --int8 when it is used"
+	case best == job.BestInt8 || job.OfStudent(best) && f.spec.Evaluate.QuickStudent:
 		return nil
-	case best == job.BestQuick:
+	case job.OfStudent(best):
 		why = fmt.Sprintf("it takes a pretrained student for classes with %d pixels or more, %d held-out images, and neither --max-ms nor --min-recall", cascade.LeastQuickSize, cascade.LeastQuickImages)
 	case f.spec.Teacher == nil && f.Teacher == "" && exceeds(firstDelivered, f.spec.Evaluate.MaxMB):
 		why = "no default teacher is within --max-mb"
@@ -170,6 +174,25 @@ func (f finished) checkBest(known int) error {
 		return misfit{usage.Errorf("--best=%s: the run could not deliver that, since %s", best, why), "best"}
 	}
 	f.warn("--best cannot choose %s, since %s", lost, why)
+	return nil
+}
+
+// checkAccuracy refuses a --min-accuracy that the run could not measure, if so many of its held-out images do not count.
+func (f finished) checkAccuracy(known int) error {
+	const more = "add images, or hold out more with --hold-out"
+	wanted, held := f.spec.Evaluate.MinAccuracy, f.split.test.images-known
+	refuse := func(format string, args ...any) error {
+		return misfit{usage.Errorf("--min-accuracy: "+format, args...), "min-accuracy"}
+	}
+	switch most, _ := verdict.Interval(1, max(1, held), 1); {
+	case wanted == 0:
+	case !f.traits().ByClass || len(f.split.classes) < 2:
+		return refuse("only a student for classes has an accuracy to choose by")
+	case held < cascade.LeastImages:
+		return refuse("it takes %d held-out images with labels, and there are %d; %s", cascade.LeastImages, held, more)
+	case most < wanted:
+		f.warn("%d held-out images cannot show --min-accuracy %g, even if all are right, so the run will deliver its most accurate model; %s", held, wanted, more)
+	}
 	return nil
 }
 

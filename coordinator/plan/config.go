@@ -66,6 +66,9 @@ type Config struct {
 	// Best is the job's evaluate.best, whose model the two limits also bound. An update keeps that of the old student, with its limits.
 	Best string `json:",omitempty"`
 
+	// MinAccuracy is the job's evaluate.min_accuracy, and implies a Best. An update keeps it too.
+	MinAccuracy float64 `json:",omitempty"`
+
 	// MinRecall is the job's evaluate.min_recall; nil: that of the student that the job goes on from, if any.
 	MinRecall confidence.Recalls `json:",omitzero"`
 

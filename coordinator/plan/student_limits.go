@@ -41,7 +41,10 @@ func (c Config) limited() bool { return c.MaxMilliseconds > 0 || c.MaxMegabytes 
 
 // best says what the run is to leave beside its student.
 func (c Config) best() recipe.Best {
-	return recipe.Best{Model: c.Best, Milliseconds: cmp.Or(c.MaxMilliseconds, c.keptMilliseconds), Megabytes: cmp.Or(c.MaxMegabytes, c.keptMegabytes)}
+	return recipe.Best{
+		Model: c.Best, Accuracy: c.MinAccuracy,
+		Milliseconds: cmp.Or(c.MaxMilliseconds, c.keptMilliseconds), Megabytes: cmp.Or(c.MaxMegabytes, c.keptMegabytes),
+	}
 }
 
 // withinLimits finds the students that are small and fast enough, before any is downloaded, and refuses limits that none can meet. Without limits it returns nil.

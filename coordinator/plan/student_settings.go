@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -56,6 +57,7 @@ func (c Config) limitFlags() (f settings.Flags) {
 	add("ram", c.RAM > 0, number(float64(c.RAM)/1000)+"kB")
 	add("chip", c.Chip != "", c.Chip)
 	add("best", c.Best != "", c.Best)
+	add("min-accuracy", c.MinAccuracy > 0, number(c.MinAccuracy))
 	return f
 }
 
@@ -69,9 +71,12 @@ func (c Config) compatible(old settings.Flags) settings.Flags {
 	names := slices.DeleteFunc(append(slices.Clone(settings.Limits), "integer", "matters"), func(name string) bool {
 		forChip := name == "flash" || name == "ram" || name == "chip"
 		forProcessor := !forChip && slices.Contains(settings.Limits, name)
-		return stated(name) || forChip && (float || c.Small || c.limited()) || forProcessor && c.budgeted()
+		outranked := name == "min-accuracy" && (len(c.Sites)+len(c.MinRecall) > 0 || stated("best"))
+		return stated(name) || outranked || forChip && (float || c.Small || c.limited()) || forProcessor && c.budgeted()
 	})
-	resized := slices.ContainsFunc(own, func(flag string) bool { return !slices.Contains(old, flag) && !strings.HasPrefix(flag, "--best=") })
+	resized := slices.ContainsFunc(own, func(flag string) bool {
+		return !slices.Contains(old, flag) && !strings.HasPrefix(flag, "--best=") && !strings.HasPrefix(flag, "--min-accuracy=")
+	})
 	set := slices.DeleteFunc(settings.Lasting(old.Values("set")), func(override string) bool {
 		key := settings.Key(override)
 		switch {
@@ -109,6 +114,8 @@ func (c Config) keeping(old settings.Flags, fixed bool) (_ Config, err error) {
 			}
 		case name == "--best":
 			c.Best = value
+		case name == "--min-accuracy":
+			c.MinAccuracy = number(value)
 		case name == "--max-ms" && (fixed || c.Update != nil):
 			c.keptMilliseconds = number(value)
 		case name == "--max-mb" && (fixed || c.Update != nil):
@@ -130,7 +137,9 @@ func (c Config) keeping(old settings.Flags, fixed bool) (_ Config, err error) {
 			c.MaxMegabytes = number(value)
 		}
 	}
-	c.Set = append(old.Values("set"), c.Set...)
+	if c.Set = append(old.Values("set"), c.Set...); c.MinAccuracy > 0 {
+		c.Best = cmp.Or(c.Best, job.BestAuto)
+	}
 	if err != nil {
 		err = fmt.Errorf("the old student's settings: %w; give that limit again", err)
 	}

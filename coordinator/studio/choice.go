@@ -4,8 +4,10 @@ import (
 	"context"
 	"net/http"
 	"os"
+	"path/filepath"
 	"runtime/debug"
 	"slices"
+	"strings"
 
 	"pupil/internal/base/system"
 	"pupil/internal/evaluate"
@@ -19,7 +21,11 @@ import (
 // modelInUse returns the model that answers for a finished training, as in evaluate.best, and its folder.
 func (p *Project) modelInUse(number int) (model, folder string) {
 	has := func(name string) bool { return isThere(p.training(number, runFolder, wire.BestFolder, name)) }
-	switch folder = p.training(number, runFolder, wire.BestFolder); {
+	folder = p.training(number, runFolder, wire.BestFolder)
+	marker, _ := os.ReadFile(filepath.Join(folder, cascade.VariantFile))
+	switch variant, err := cascade.DecodeVariant(marker); {
+	case has(weights.ConfigFile) && err == nil:
+		return variant.Model, folder
 	case has(weights.ConfigFile) && has(cascade.File):
 		return job.BestCascade, folder
 	case has(weights.ConfigFile) && has("head.safetensors"):
@@ -43,7 +49,7 @@ func (s *Studio) chooseModel(w http.ResponseWriter, r *http.Request) (any, error
 		return nil, err
 	}
 	if !slices.Contains(job.BestValues(), model) {
-		return nil, refuse("the model must be quick, student, cascade or teacher, not %.40q", model)
+		return nil, refuse("the model must be one of %s, not %.40q", strings.Join(job.BestValues(), ", "), model)
 	}
 	s.choosing.Lock()
 	defer s.choosing.Unlock()
@@ -66,7 +72,7 @@ func deliver(ctx context.Context, place, model string) error {
 		return err
 	}
 	v := &run.Job.Spec.Evaluate
-	v.Best, v.MaxMS, v.MaxMB = model, 0, 0
+	v.Best, v.MaxMS, v.MaxMB, v.MinAccuracy = model, 0, 0, 0
 	_, err = run.Conclude(ctx, evaluate.Config{Threads: system.Threads(), Cache: cache})
 	return err
 }

@@ -201,5 +201,5 @@ func (s *Studio) ask(ctx context.Context, number int, data []byte) ([]Answer, er
 	if s.project.located.Load() {
 		return tryBoxes(ctx, student, data)
 	}
-	return classify(ctx, student, question{image: data, top: 5, explain: model == job.BestStudent || model == job.BestQuick}) // A teacher has no heat maps.
+	return classify(ctx, student, question{image: data, top: 5, explain: job.OfStudent(model)}) // A teacher has no heat maps.
 }

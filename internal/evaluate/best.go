@@ -20,7 +20,7 @@ import (
 	"pupil/internal/teach/dryrun"
 )
 
-// This file compares the models that a run can deliver: its student, alone or after a quick student, its teacher with a head, and a cascade of them.
+// This file compares the models that a run can deliver: its student and the faster forms of that, its teacher with a head, and a cascade of the two.
 
 // clearLead is the teacher's lead from which a run shows the choice unasked.
 const clearLead = 0.03
@@ -37,8 +37,11 @@ type contest struct {
 	head    *model.Classifier  // on that teacher alone; it has learned no held-out image
 	held    []pair             // the held-out images, for classes
 
-	quick  *quickTrial // nil: the run has no quick student
-	staged bool        // Its cascade has the quick student too.
+	forms
+
+	// These are set only for a job that asks for an accuracy.
+	studentScore float64
+	meanLeads    bool // That score is the mean recall.
 }
 
 // pair is an image with the outputs of both networks. Its Teacher is set whatever the threshold.
@@ -59,38 +62,49 @@ func truths(pairs []pair) (classes []int) {
 	return classes
 }
 
-// chooseBest adds the choice to a report, if the job asks for it, has a quick student, or has a teacher that is clearly ahead. It writes the chosen model if the
-// job asks for that.
+// chooseBest adds the choice to a report, if the job asks for it, has tried a quick student, or has a teacher that is clearly ahead. It writes the chosen model
+// if the job asks for that.
 func (e *evaluation) chooseBest(ctx context.Context, final, measured *model.Model, r *Report) error {
 	v := e.job.Spec.Evaluate
 	c := &contest{evaluation: e, final: final, measured: measured, options: cascade.Options{Limit: cascade.Cost{Milliseconds: v.MaxMS, Megabytes: v.MaxMB}}}
-	unquickened, err := c.keepQuick(ctx)
+	if err := c.setGoal(r); err != nil {
+		return err
+	}
+	slow, err := c.tryForms(ctx)
+	keepsQuick := err == nil && v.QuickStudent && c.quickens()
+	if keepsQuick {
+		err = c.saveQuick(ctx, c.Run, c.quick.threshold())
+	}
 	if err != nil {
 		return fmt.Errorf("make the quick student: %w", err)
 	}
 	obstacle := e.undeliverable(measured)
 	taught := obstacle == "" && (v.Best != "" || teacherLeads(r))
-	if v.Best == "" && !taught && c.quick == nil {
+	if v.Best == "" && !taught && c.plain == nil {
 		return nil
 	}
-	if err := c.offer(ctx, r, taught); err != nil {
+	if err := c.offer(ctx, r, taught, obstacle); err != nil {
 		return err
 	}
-	if r.Choice = &c.choice; !taught && c.quick == nil {
-		c.choice.Reason = obstacle
-	}
-	switch missing := c.choice.Offer(v.Best) == nil; {
-	case v.Best == "" && c.quick != nil:
+	const others = "to choose among its other models, use `pupil eval RUN --best`"
+	r.Choice = &c.choice
+	switch missing := v.Best != job.BestAuto && c.choice.Offer(v.Best) == nil; {
+	case v.Best == "" && keepsQuick:
 		return c.standForQuick(ctx)
 	case v.Best == "":
 		return nil
-	case v.Best == job.BestQuick && missing:
-		return usage.Errorf("the run cannot deliver a quick student: %s; to choose among its other models, use `pupil eval RUN --best`", unquickened)
-	case v.Best != job.BestAuto && missing:
-		return usage.Errorf("the run cannot deliver a %s: %s; to choose among its other models, use `pupil eval RUN --best`", v.Best,
-			cmp.Or(obstacle, fmt.Sprintf("that takes classes, and %d held-out images to set its threshold", cascade.LeastImages)))
+	case missing && v.Best == job.BestInt8:
+		return usage.Errorf("the run cannot deliver a model in int8: %s; any model takes --int8 when it is used", slow)
+	case missing && job.OfStudent(v.Best):
+		return usage.Errorf("the run cannot deliver a quick student: %s; %s", slow, others)
+	case missing:
+		obstacle = cmp.Or(obstacle, fmt.Sprintf("that takes classes, and %d held-out images to set its threshold", cascade.LeastImages))
+		return usage.Errorf("the run cannot deliver a %s: %s; %s", v.Best, obstacle, others)
 	case v.Best != job.BestAuto:
 		c.choice.Chosen, c.choice.Reason = v.Best, "it was asked for"
+	}
+	if c.choice.Goal != nil {
+		c.meetGoal()
 	}
 	if err := c.deliver(ctx); err != nil {
 		return fmt.Errorf("write %s: %w", wire.BestFolder, err)
@@ -98,24 +112,30 @@ func (e *evaluation) chooseBest(ctx context.Context, final, measured *model.Mode
 	return nil
 }
 
-// offer makes an offer of each model, and chooses one. The teacher counts only if the run is taught.
-func (c *contest) offer(ctx context.Context, r *Report, taught bool) error {
+// offer makes an offer of each model, and chooses one. The teacher counts only if the run is taught. obstacle is what undeliverable has said.
+func (c *contest) offer(ctx context.Context, r *Report, taught bool, obstacle string) error {
 	c.options.Student = cascade.Cost{Milliseconds: r.Costs.Student.Milliseconds, Megabytes: r.Costs.Student.Megabytes}
-	c.choice = wire.Choice{Models: []wire.Offer{offerOf(job.BestStudent, c.options.Student)}, Chosen: job.BestStudent}
+	c.choice.Models, c.choice.Chosen, c.choice.Reason = []wire.Offer{offerOf(job.BestStudent, c.options.Student)}, job.BestStudent, obstacle
 	if taught {
 		if err := c.compare(ctx, r); err != nil {
 			return fmt.Errorf("compare the student with its teacher: %w", err)
 		}
 		c.choice.Chosen, c.choice.Reason = c.options.Choose()
 	}
-	if c.quick == nil {
+	if c.plain == nil {
 		return nil
 	}
-	if err := c.offerQuick(); err != nil {
-		return fmt.Errorf("time the quick student: %w", err)
+	if err := c.offerForms(ctx); err != nil {
+		return fmt.Errorf("measure the student's faster forms: %w", err)
 	}
-	if c.choice.Chosen == job.BestStudent {
-		c.choice.Chosen, c.choice.Reason = c.options.WithoutTeacher()
+	if both := c.choice.Offer(job.BestCascade); both != nil && both.TeacherShare == 0 && c.job.Spec.Evaluate.Best != job.BestCascade {
+		c.choice.Models = slices.DeleteFunc(c.choice.Models, func(o wire.Offer) bool { return o.Model == job.BestCascade })
+	}
+	if c.choice.Chosen != job.BestStudent {
+		return nil
+	}
+	if form, reason := c.options.WithoutTeacher(c.candidates(byAccuracy...)); form != job.BestStudent || c.choice.Reason == "" {
+		c.choice.Chosen, c.choice.Reason = form, reason
 	}
 	return nil
 }
@@ -223,11 +243,10 @@ func (c *contest) compareAnswers(ctx context.Context) (err error) {
 		return err
 	}
 	var trials []cascade.Trial
-	for i, weight := range frequency.Weights(truths(choosing)) {
-		if trials = append(trials, choosing[i].Trial); c.job.Spec.AimsAtRecall() {
-			trials[i].Weight = weight
-		}
+	for _, p := range choosing {
+		trials = append(trials, p.Trial)
 	}
+	c.weigh(trials, truths(choosing))
 	c.options.Lead, c.options.Curve = new(cascade.Lead(trials)), new(cascade.NewCurve(trials))
 	gaps, threshold := c.options.Curve.Gaps, c.options.Threshold()
 	both := offerOf(job.BestCascade, c.options.Both(gaps.Share(threshold)))
@@ -239,6 +258,15 @@ func (c *contest) compareAnswers(ctx context.Context) (err error) {
 		c.scored(c.choice.Models[0], scoring, 0), c.scored(both, scoring, threshold), c.scored(c.choice.Models[1], scoring, gaps.Threshold(1)),
 	}
 	return nil
+}
+
+// weigh makes all classes count the same, if the job aims at the mean recall.
+func (c *contest) weigh(trials []cascade.Trial, classes []int) {
+	if c.job.Spec.AimsAtRecall() {
+		for i, weight := range frequency.Weights(classes) {
+			trials[i].Weight = weight
+		}
+	}
 }
 
 // familiarShare is the teacher's share of the images of learned series, or nil if too few were set aside. The student is surer of these, so the share of

@@ -23,7 +23,7 @@ import (
 // deliver replaces the model in the run's wire.BestFolder. Its config.json goes first and comes last, so a cascade never opens as its student alone.
 func (c *contest) deliver(ctx context.Context) (err error) {
 	var h *model.Head
-	if c.choice.Chosen != job.BestStudent && c.choice.Chosen != job.BestQuick {
+	if !job.OfStudent(c.choice.Chosen) {
 		if h, err = c.finalHead(ctx); err != nil {
 			return err
 		}
@@ -40,7 +40,8 @@ func (c *contest) deliver(ctx context.Context) (err error) {
 		}
 	}
 	behind := cascade.TeacherFolder + "/"
-	for _, name := range slices.Concat([]string{nn.ConfigFile, cascade.File, cascade.QuickFile, drift.File, model.HeadFile, behind + nn.ConfigFile, behind + nn.WeightsFile, behind + model.HeadFile}, files) {
+	earlier := []string{nn.ConfigFile, cascade.File, cascade.QuickFile, cascade.VariantFile, drift.File, model.HeadFile}
+	for _, name := range slices.Concat(earlier, []string{behind + nn.ConfigFile, behind + nn.WeightsFile, behind + model.HeadFile}, files) {
 		if err := to.Delete(ctx, name); err != nil && !errors.Is(err, storage.ErrNotFound) {
 			return err
 		}
@@ -65,8 +66,13 @@ func (c *contest) deliver(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if c.choice.Chosen == job.BestQuick || c.choice.Chosen == job.BestCascade && c.staged {
-		if err := c.final.SaveQuick(ctx, to, c.quick.Quick); err != nil {
+	if threshold, staged := c.thresholds[c.choice.Chosen]; staged {
+		if err := c.saveQuick(ctx, to, threshold); err != nil {
+			return err
+		}
+	}
+	if c.choice.Chosen == job.BestQuicker || c.choice.Chosen == job.BestInt8 {
+		if err := c.final.In(to).WriteStored(ctx, cascade.VariantFile, cascade.Variant{Version: cascade.Version, Model: c.choice.Chosen}); err != nil {
 			return err
 		}
 	}

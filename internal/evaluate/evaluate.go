@@ -61,7 +61,7 @@ type Report struct {
 	Recalls []comparison.Reached `json:"recalls,omitempty"` // on the held-out images, only with Config.MinRecall
 
 	Comparison *comparison.Table `json:"comparison,omitempty"` // with the student that the job continues
-	Choice     *wire.Choice      `json:"choice,omitempty"`     // only with Config.Run: if the job has evaluate.best or a quick student, or its teacher is clearly ahead
+	Choice     *wire.Choice      `json:"choice,omitempty"`     // only with Config.Run: if the job has evaluate.best or quick_student, or its teacher is clearly ahead
 }
 
 // Accuracies are those of a job's networks; nil: not measured.

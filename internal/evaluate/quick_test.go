@@ -8,17 +8,22 @@ import (
 	"fmt"
 	"image"
 	"image/color"
+	"math"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"pupil/internal/base/random"
 	"pupil/internal/base/system"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/images"
 	"pupil/internal/evaluate"
 	"pupil/internal/job"
 	"pupil/internal/job/setup"
 	"pupil/internal/job/wire"
+	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/cascade"
+	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/net/nn"
 	"pupil/internal/tools/testbucket"
@@ -105,7 +110,7 @@ func TestRunKeepsQuickStudent(t *testing.T) {
 	run := clothRun(t, false)
 	r, quick := conclude(t, run, "", 1)
 	o := r.Choice.Offer(job.BestQuick)
-	if !quick || o == nil || r.Choice.Folder != run.Place || *o.AsStudent != 1 || *o.Accuracy != 1 || o.StudentShare > cascade.MostPassed {
+	if !quick || o == nil || r.Choice.Folder != run.Place || *o.AsStudent != 1 || *o.Accuracy != 1 || o.StudentShare > cascade.MostPassed(cascade.LeastQuickSize) {
 		t.Fatalf("quick %v, in %+v", quick, r.Choice)
 	}
 	first := testfile.Read(t, filepath.Join(run.Place, cascade.QuickFile))
@@ -124,10 +129,67 @@ func TestFineMarksGetNoQuickStudent(t *testing.T) {
 	t.Parallel()
 	run := clothRun(t, true)
 	r, quick := conclude(t, run, "", 2)
-	if _, err := storage.ReadAll(t.Context(), run.Folder, cascade.QuickFile, 1<<20); quick || r.Choice != nil || !errors.Is(err, storage.ErrNotFound) || *r.Accuracy != 1 {
+	if _, err := storage.ReadAll(t.Context(), run.Folder, cascade.QuickFile, 1<<20); quick || r.Choice.Offer(job.BestQuick) != nil || !errors.Is(err, storage.ErrNotFound) || *r.Accuracy != 1 {
 		t.Errorf("quick %v, in %+v, at an accuracy of %v: %v", quick, r.Choice, *r.Accuracy, err)
+	}
+	if o := r.Choice.Offer(job.BestQuicker); *o.Accuracy > 0.8 || r.Choice.Folder != "" {
+		t.Errorf("the table hides what half the size costs: %+v", o)
 	}
 	if r, _ := conclude(t, run, job.BestQuick, 2); *r.Choice.Offer(job.BestQuick).AsStudent != 1 {
 		t.Errorf("the quick student that was asked for changes answers: %+v", r.Choice.Offer(job.BestQuick))
+	}
+}
+
+// TestFormsAreAsOffered lets each delivered model answer the held-out images.
+func TestFormsAreAsOffered(t *testing.T) {
+	t.Parallel()
+	run := clothRun(t, true)
+	for _, best := range []string{job.BestQuicker, job.BestInt8, job.BestStudent} {
+		r, quick := conclude(t, run, best, 2)
+		m, err := inference.Open(t.Context(), run.Place)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if m.Quantized() != (best == job.BestInt8) || quick != (best == job.BestQuicker) {
+			t.Errorf("%s: quantized %v, quick %v", best, m.Quantized(), quick)
+		}
+		p, err := m.OpenPredictor(t.Context(), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		test, err := run.Job.OpenTest(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		var right, passed float64
+		err = p.Results(t.Context(), images.FromDataset(test, 0), model.StreamConfig{Threads: 2}).Each(func(r model.Result) error {
+			if vector.Argmax(model.Shifted(r.Logits, p.Classifier.Confidence)) == r.Label {
+				right++
+			}
+			if !r.ByQuick {
+				passed++
+			}
+			return nil
+		})
+		if o := r.Choice.Offer(best); err != nil || math.Abs(right/60-*o.Accuracy) > 1e-9 || quick && math.Abs(passed/60-o.StudentShare) > 1e-9 {
+			t.Errorf("%v of 60 are right, and the student has seen %v, in %+v: %v", right, passed, o, err)
+		}
+	}
+}
+
+// TestMinAccuracy has 60 held-out images, of which the student gets all right and half the size about half.
+func TestMinAccuracy(t *testing.T) {
+	t.Parallel()
+	run := clothRun(t, true)
+	for _, wanted := range []float64{0.2, 0.6, 0.9, 0.99} {
+		run.Job.Spec.Evaluate.MinAccuracy = wanted
+		r, _ := conclude(t, run, job.BestAuto, 2)
+		c, low := r.Choice, r.Classifier.Range.Low
+		if chosen := c.Offer(c.Chosen); c.Missed() != (wanted > low) || *chosen.Accuracy < min(1, c.Goal.Needed) || c.Goal.Needed <= wanted {
+			t.Errorf("for %v, with a range from %v: %+v, %+v", wanted, low, c.Goal, chosen)
+		}
+		if c.Missed() && (c.Chosen != job.BestStudent || !strings.Contains(c.Text("run"), "too few to show --min-accuracy 0.99")) {
+			t.Errorf("for %v: %s", wanted, c.Text("run"))
+		}
 	}
 }

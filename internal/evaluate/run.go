@@ -33,6 +33,19 @@ func (r *Run) Conclude(ctx context.Context, c Config) (*Report, error) {
 	return Evaluate(ctx, r.Job, r.Student(), c)
 }
 
+// Choice returns the models that the run has ended with, or nil if it had no choice.
+func (r *Run) Choice(ctx context.Context) (*wire.Choice, error) {
+	var s Summary
+	data, err := storage.ReadAll(ctx, r.Folder, wire.SummaryName, 16<<20)
+	if err == nil {
+		err = json.Unmarshal(data, &s)
+	}
+	if err != nil && !errors.Is(err, storage.ErrNotFound) {
+		return nil, fmt.Errorf("%s in %s: %w", wire.SummaryName, r.Place, err)
+	}
+	return s.Choice, nil
+}
+
 // IsRun says whether a folder has a run's record. The error, if there is none, says why not.
 func IsRun(ctx context.Context, folder storage.Bucket) (bool, error) {
 	_, err := readRecord(ctx, folder)

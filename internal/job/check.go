@@ -37,6 +37,9 @@ func (d *decoder) check(s *Spec) {
 	if _, err := s.Evaluate.Recalls(); err != nil {
 		d.fault("evaluate.min_recall", "is %.80q: %v", s.Evaluate.MinRecall, err)
 	}
+	if v := s.Evaluate; d.ok("evaluate.best", "evaluate.min_accuracy") && v.MinAccuracy > 0 && (v.Best == "" || v.MinRecall != "" || s.Dataset.Sites != "") {
+		d.fault("evaluate.min_accuracy", "needs evaluate.best, and cannot be combined with evaluate.min_recall or dataset.sites; change these, or remove it")
+	}
 	if s.Dataset.Faces && d.ok("teacher", "student.projection") && d.okTerms(s, "features") &&
 		(s.Teacher == nil || !s.Student.Projection && s.Student.Architecture != arch.ONNX || !s.Uses(FeaturesPooled) || s.Uses(FeaturesLogits)) {
 		d.fault("dataset.faces", "needs a student that learns only a teacher's pooled features, through its projection; remove the other terms, or this key")

@@ -440,6 +440,10 @@ func runFields() []Field {
 			Meaning: "Megabytes that its weights may take. 0 means any.",
 		},
 		{
+			Path: "evaluate.min_accuracy", Type: TypeNumber, Default: "0", Bounds: toBefore(0, 1),
+			Meaning: "The [accuracy](best.md#an-accuracy) that it should have on new images. `auto` then takes the fastest model that has it. 0 means any.",
+		},
+		{
 			Path: "evaluate.min_recall", Type: TypeText, Default: `""`,
 			Meaning: "The [recalls](inspection.md#choose-the-recall) that the run's models have by default, such as `scratch=0.98,dent=0.9`.",
 		},

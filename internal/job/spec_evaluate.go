@@ -24,6 +24,8 @@ type Evaluate struct {
 	MaxMS float64 `yaml:"max_ms" json:"max_ms,omitempty"` // that it may take for an image, on average; 0: any
 	MaxMB float64 `yaml:"max_mb" json:"max_mb,omitempty"` // of its weights; 0: any
 
+	MinAccuracy float64 `yaml:"min_accuracy" json:"min_accuracy,omitempty"` // that it should have on new images; 0: any
+
 	MinRecall string `yaml:"min_recall" json:"min_recall,omitempty"` // the default of the run's models, as --min-recall takes it; "": none
 }
 
@@ -36,6 +38,8 @@ func (e Evaluate) Recalls() (r confidence.Recalls, err error) {
 // Values of evaluate.best.
 const (
 	BestAuto    = "auto"
+	BestQuicker = "quicker"
+	BestInt8    = "int8"
 	BestQuick   = "quick"
 	BestStudent = "student"
 	BestCascade = "cascade"
@@ -44,5 +48,10 @@ const (
 
 // BestValues lists the values of evaluate.best.
 func BestValues() []string {
-	return []string{BestAuto, BestQuick, BestStudent, BestCascade, BestTeacher}
+	return []string{BestAuto, BestQuicker, BestInt8, BestQuick, BestStudent, BestCascade, BestTeacher}
+}
+
+// OfStudent reports whether a value of evaluate.best names the student, or one of its faster forms.
+func OfStudent(best string) bool {
+	return best == BestQuicker || best == BestInt8 || best == BestQuick || best == BestStudent
 }

@@ -11,6 +11,7 @@ import (
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/images"
 	"pupil/internal/kernel/vector"
+	"pupil/internal/learn/cascade"
 	"pupil/internal/learn/feature"
 	"pupil/internal/learn/featurecache"
 	"pupil/internal/learn/stored"
@@ -87,7 +88,7 @@ func (m *Model) Identity() any {
 		MaxPixels int             // a cache hit must not let an image pass that would be refused
 		Rescales  bool            `json:",omitempty"`
 		Detector  yolo.Convention `json:",omitzero"`
-	}{cmp.Or(m.base, m.Digest), m.Config.Config, m.view.Config(), m.Int8, max(m.MaxPixels, augment.MaxPixels), m.rescales, native}
+	}{cmp.Or(m.base, m.Digest), m.Config.Config, m.view.Config(), m.Int8 || m.variant == cascade.Int8, max(m.MaxPixels, augment.MaxPixels), m.rescales, native}
 }
 
 // cacheKeys name an encoded image in the cache. Most images have the same pixels in every decoding, and are kept under the common key: so an image

@@ -22,7 +22,7 @@ func (m *Model) halve() (*Model, error) {
 	}
 	half, err := NewModel(network, m.State, m.Config)
 	if err == nil {
-		half.Int8, half.halves = m.Int8, true
+		half.Int8, half.halves = m.Quantized(), true
 	}
 	return half, err
 }

@@ -35,9 +35,10 @@ type Model struct {
 	// MaxPixels lets images be larger than augment.Decode takes them; see augment.DecodeWithin. It is set before the model is used.
 	MaxPixels int
 
-	// Int8 computes in int8 and int16; see nn.FreezeConfig.Quantized. It is set before the model is used. A network that is stored in int8
-	// runs that way regardless.
+	// Int8 computes in int8 and int16; see nn.FreezeConfig.Quantized. It is set before the model is used. Some models are Quantized regardless.
 	Int8 bool
+
+	variant string // as the folder's cascade.VariantFile names it; "": it has none
 
 	// Cache keeps what Stream computes, if the network is costly and has a Digest; nil: nothing is kept. It is set before the model is used.
 	Cache *featurecache.Cache
@@ -94,6 +95,9 @@ func Read(ctx context.Context, locate weights.Locator, address string, o weights
 		m.Digest, m.revision = opened.Revised, &revision{other: cmp.Or(opened.Superseded, opened.Digest), locate: locate, address: address, options: o}
 	}
 	m.base = m.Digest
+	if err := m.openVariant(ctx); err != nil {
+		return nil, refuse(ctx, err)
+	}
 	if m.Config.Normalize == nil {
 		m.Notes = append(m.Notes, address+` does not specify how images are normalised, so the network gets values from 0 to 1; if it was trained differently, add the mean and std to `+nn.ConfigFile+`, e.g. for ImageNet "normalize": {"mean": [0.485, 0.456, 0.406], "std": [0.229, 0.224, 0.225]}`)
 	}
@@ -156,7 +160,7 @@ func NewModel(n *nn.Network, s *graph.State, c nn.ModelConfig) (*Model, error) {
 	}
 	m.frozen = sync.OnceValues(func() (*nn.Frozen, error) {
 		m.settled.Store(true)
-		return m.Network.FreezeAsTrained(m.State, m.Config, infer.FreezeConfig{Quantized: m.Int8 || m.Config.Int8})
+		return m.Network.FreezeAsTrained(m.State, m.Config, infer.FreezeConfig{Quantized: m.Quantized()})
 	})
 	m.halved = sync.OnceValues(m.halve)
 	return m, nil

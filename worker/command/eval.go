@@ -58,12 +58,13 @@ func evalCommand() *cobra.Command {
 			"it draws recall against false alarms. With --against, it shows the images whose answers have changed.\n\n" +
 			"--train and --test take labelled images as paths or URLs. Of a dataset with splits, each takes its own.\n" + layoutsHelp + cacheHelp + "\n\n" +
 			"Exit codes: 0 the model was measured and is not clearly worse than that of --against, 4 it is clearly worse,\n" +
-			"1 the evaluation failed, 2 usage error.",
+			"5 it misses --min-accuracy, 1 the evaluation failed, 2 usage error.",
 		Example: "  pupil eval flowers --html report.html\n" +
 			"  pupil eval flowers --test new-photos/ --json\n" +
 			"  pupil eval flowers-2 --against flowers --test new-photos/ --html changes.html\n" +
 			"  pupil eval parts-2 --against parts --test new-parts/ --min-recall defective=0.98\n" +
 			"  pupil eval flowers --best --max-ms 100\n" +
+			"  pupil eval flowers --best --min-accuracy 0.9\n" +
 			"  pupil eval flowers/student --train photos/ --test held-out/ --teacher models/resnet50 --full",
 		Args: config.Args(1, "the folder of a run or of a student"),
 		RunE: func(cmd *cobra.Command, args []string) error { return j.run(cmd, args[0]) },
@@ -93,6 +94,7 @@ func evalCommand() *cobra.Command {
 		"within a point of the most accurate")
 	f.Float64Var(&j.best.MaxMS, "max-ms", 0, "with --best, the mean milliseconds that the model may take per image, on one core of this machine")
 	f.Float64Var(&j.best.MaxMB, "max-mb", 0, "with --best, the megabytes that its weights may take")
+	config.MinAccuracyFlag(f, &j.best.MinAccuracy, "with --best, take")
 	teacherShareFlag(f)
 	config.AddMinRecall(f, &j.minRecall, "the model's own, or else that of --against")
 	return cmd
@@ -142,7 +144,8 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 		return err
 	}
 	if v := &run.Job.Spec.Evaluate; j.best.Best != "" {
-		v.Best, v.MaxMS, v.MaxMB, j.write, j.brief = j.best.Best, j.best.MaxMS, j.best.MaxMB, true, j.brief || v.Brief
+		v.Best, v.MaxMS, v.MaxMB, v.MinAccuracy = j.best.Best, j.best.MaxMS, j.best.MaxMB, j.best.MinAccuracy
+		j.write, j.brief = true, j.brief || v.Brief
 	}
 	switch t := run.Job.Task; {
 	case t.Traits().ByClass && (j.full || j.html != ""):
@@ -159,6 +162,8 @@ func (j *evalRequest) checkBest() error {
 		return config.Usagef("--max-ms is %g and --max-mb is %g; each must be above 0, or 0 for no limit", v.MaxMS, v.MaxMB)
 	case v.Best == "" && v.MaxMS+v.MaxMB > 0:
 		return config.Usagef("--max-ms and --max-mb bound the model of --best; add that, or leave them out")
+	case v.Best == "" && v.MinAccuracy > 0:
+		return config.Usagef("--min-accuracy chooses the model of --best; add that, or leave it out")
 	case v.Best != "" && (j.full || j.html != "" || len(j.train)+len(j.test) > 0):
 		return config.Usagef("--best chooses by a run's own held-out images; leave out --full, --html, --train and --test")
 	}
@@ -219,12 +224,16 @@ func (j *evalRequest) evaluate(cmd *cobra.Command, run *evaluate.Run, from strin
 	}
 	j.runner.CountCached(report.Cached, j.runner.Say)
 	if j.json {
-		return json.NewEncoder(cmd.OutOrStdout()).Encode(report)
+		err = json.NewEncoder(cmd.OutOrStdout()).Encode(report)
+	} else {
+		evaluation.Print(cmd.OutOrStdout(), report)
+		fmt.Fprint(cmd.OutOrStdout(), report.Choice.Text(system.Quote(from)))
 	}
-	evaluation.Print(cmd.OutOrStdout(), report)
-	fmt.Fprint(cmd.OutOrStdout(), report.Choice.Text(system.Quote(from)))
-	if j.html != "" {
+	if j.html != "" && !j.json {
 		fmt.Fprintf(cmd.OutOrStdout(), "\nwrote the report to %s\n", j.html)
 	}
-	return nil
+	if err == nil && report.Choice.Missed() {
+		return config.ErrShort
+	}
+	return err
 }

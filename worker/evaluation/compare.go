@@ -130,6 +130,9 @@ func (c *Comparer) Run(ctx context.Context, run *evaluate.Run) error {
 		if r.Answers, err = c.verdictOf(ctx, opened, trained); err != nil {
 			return err
 		}
+		if r.Choice, err = run.Choice(ctx); err != nil {
+			return err
+		}
 	}
 	return c.measureAll(ctx, r, all, train, judged)
 }

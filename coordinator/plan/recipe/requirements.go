@@ -196,11 +196,12 @@ type Requirements struct {
 type Best struct {
 	Model                   string  // as in evaluate.best; "": none
 	Milliseconds, Megabytes float64 // 0: any number
+	Accuracy                float64 // that it should have; 0: any
 }
 
 // Admits reports whether the model may have a teacher of so many megabytes.
 func (b Best) Admits(megabytes float64) bool {
-	return b.Model != "" && b.Model != job.BestStudent && b.Model != job.BestQuick && (b.Megabytes == 0 || megabytes <= b.Megabytes)
+	return b.Model != "" && !job.OfStudent(b.Model) && (b.Megabytes == 0 || megabytes <= b.Megabytes)
 }
 
 func (w Requirements) traits() task.Traits { return tasks.Traits(w.Task) }

@@ -184,6 +184,7 @@ func (r *Recipe) writeEvaluation() {
 		f.set("evaluate.best", w.Best.Model, "leave the student, the teacher or a cascade of the two in the folder best")
 		f.add("evaluate.max_ms", w.Best.Milliseconds, "its mean time for an image, at most")
 		f.add("evaluate.max_mb", w.Best.Megabytes, "its size, at most")
+		f.add("evaluate.min_accuracy", w.Best.Accuracy, "the fastest model that should have this accuracy on new images is taken")
 	}
 }
 

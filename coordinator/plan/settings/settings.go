@@ -28,7 +28,7 @@ const File = "settings.json"
 type Flags []string
 
 // Limits are the flags that bound the student, and choose the model beside it. A job does not show them all.
-var Limits = []string{"small", "max-ms", "max-mb", "flash", "ram", "chip", "best"}
+var Limits = []string{"small", "max-ms", "max-mb", "flash", "ram", "chip", "best", "min-accuracy"}
 
 // ownKeys are the job keys that belong to one run: its length, its identity and its inputs.
 var ownKeys = []string{

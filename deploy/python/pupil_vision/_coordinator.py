@@ -13,7 +13,7 @@ class Train(TypedDict, total=False):
     assume: Names
     "what missing annotations mean: empty or unlabelled for images, background or strokes for unpainted pixels; no-crowds learns crowds as objects, intended accepts implausible labels, and checked lets predicted labels count in a score"
     best: bool | str
-    "also leave FOLDER/best: the most accurate model within --max-ms and --max-mb, or else the cheapest within a point of the most accurate. --best=quick, --best=student, --best=cascade or --best=teacher takes that one"
+    "also leave FOLDER/best: the most accurate model within --max-ms and --max-mb, or else the cheapest within a point of the most accurate. --best=MODEL takes one of quicker, int8, quick, student, cascade, teacher"
     chip: Text
     "count the memory of a chip's optimised kernels against --ram: esp32-s3"
     classes: Names
@@ -54,6 +54,8 @@ class Train(TypedDict, total=False):
     "choose a student and input size that take at most this many milliseconds per image, on one core of this machine"
     memory: Text
     "memory to plan for, e.g. 16GB"
+    min_accuracy: float | str
+    "as --best, but FOLDER/best is the fastest model that should have this accuracy on new images, e.g. 0.9; if none has, it is the most accurate one, and the exit code is 5"
     min_recall: Items
     "find at least this share of a class, a tag or a kind of box in new images, e.g. defective=0.98, at the price of false alarms (repeatable, or none; default: that of the student that the job goes on from; docs/inspection.md)"
     minutes: float
@@ -110,7 +112,7 @@ class Update(TypedDict, total=False):
     assume: Names
     "what missing annotations mean: empty or unlabelled for images, background or strokes for unpainted pixels; no-crowds learns crowds as objects, intended accepts implausible labels, and checked lets predicted labels count in a score"
     best: bool | str
-    "also leave FOLDER/best: the most accurate model within --max-ms and --max-mb, or else the cheapest within a point of the most accurate. --best=quick, --best=student, --best=cascade or --best=teacher takes that one"
+    "also leave FOLDER/best: the most accurate model within --max-ms and --max-mb, or else the cheapest within a point of the most accurate. --best=MODEL takes one of quicker, int8, quick, student, cascade, teacher"
     classes: Names
     "comma-separated names of new classes, for a student that was trained from class names"
     coordinator: Names
@@ -135,6 +137,8 @@ class Update(TypedDict, total=False):
     "what the labels depend on, so that training never changes it: any of orientation, size, edges and colour, separated by commas (in addition to those that the labelled images show to matter; docs/views.md)"
     memory: Text
     "memory to plan for, e.g. 16GB"
+    min_accuracy: float | str
+    "as --best, but FOLDER/best is the fastest model that should have this accuracy on new images, e.g. 0.9; if none has, it is the most accurate one, and the exit code is 5"
     min_recall: Items
     "find at least this share of a class, a tag or a kind of box in new images, e.g. defective=0.98, at the price of false alarms (repeatable, or none; default: that of the student that the job goes on from; docs/inspection.md)"
     minutes: float

@@ -135,6 +135,8 @@ class Compare(TypedDict, total=False):
     "label file (CSV, JSON, XML, Parquet, a list, IDX), folder of masks or boxes, or where the classes come from: folders, subfolders, names (file names) or none"
     max_pixels: int
     "maximum pixels per image; JPEGs from phones may always have up to 268 million"
+    min_accuracy: float | str
+    "with --best, take the fastest model that should have this accuracy on new images, e.g. 0.9; if none has, it is the most accurate one, and the exit code is 5"
     min_recall: Items
     "find at least this share of a class, a tag or a kind of box in new images, e.g. defective=0.98, at the price of false alarms (repeatable, or none; default: the model's own, or else that of --against; docs/inspection.md)"
     rename: Items

@@ -1,8 +1,10 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -12,8 +14,28 @@ import (
 
 // BestFlag declares --best, whose values are those of evaluate.best. what begins its help.
 func BestFlag(flags *pflag.FlagSet, to *string, what string) {
-	flags.Var((*bestValue)(to), "best", what+". --best=quick, --best=student, --best=cascade or --best=teacher takes that one")
+	flags.Var((*bestValue)(to), "best", what+". --best=MODEL takes one of "+strings.Join(job.BestValues()[1:], ", "))
 	flags.Lookup("best").NoOptDefVal = job.BestAuto
+}
+
+// MinAccuracyFlag declares --min-accuracy. what begins its help.
+func MinAccuracyFlag(flags *pflag.FlagSet, to *float64, what string) {
+	flags.Var((*accuracyValue)(to), "min-accuracy", what+" the fastest model that should have this accuracy on new images, e.g. 0.9;\n"+
+		"if none has, it is the most accurate one, and the exit code is 5")
+}
+
+type accuracyValue float64
+
+func (a *accuracyValue) String() string { return fmt.Sprint(float64(*a)) }
+func (*accuracyValue) Type() string     { return "share" }
+
+func (a *accuracyValue) Set(text string) error {
+	share, err := strconv.ParseFloat(text, 64)
+	if err != nil || !(share >= 0 && share < 1) {
+		return errors.New("give a share below 1, such as 0.9 for 90%, or 0 for none")
+	}
+	*a = accuracyValue(share)
+	return nil
 }
 
 type bestValue string

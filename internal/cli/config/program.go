@@ -29,6 +29,7 @@ const (
 
 	ExitCancelled = 3 // see ErrCancelled
 	ExitWorse     = 4 // see ErrWorse
+	ExitShort     = 5 // see ErrShort
 )
 
 // Program is the coordinator or the worker.
@@ -125,6 +126,8 @@ func Execute(ctx context.Context, root *cobra.Command, ready func() error) int {
 		return ExitCancelled
 	case errors.Is(err, ErrWorse):
 		return ExitWorse
+	case errors.Is(err, ErrShort):
+		return ExitShort
 	case errors.Is(err, usage.Err):
 		return ExitUsage
 	}
@@ -136,6 +139,9 @@ var ErrCancelled = errors.New("--keep-cancelled leaves it so; to continue it, re
 
 // ErrWorse ends a comparison that has found the new model worse, so that a script can tell this from a failure.
 var ErrWorse = errors.New("the new model is worse")
+
+// ErrShort ends a command that has delivered a model without the accuracy that was asked for.
+var ErrShort = errors.New("the model was delivered, but the held-out images do not show that it has --min-accuracy")
 
 var escaped = regexp.MustCompile(`file://(/\S*%[0-9A-F]{2}\S*)`)
 

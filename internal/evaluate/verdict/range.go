@@ -13,16 +13,16 @@ import (
 // fresh is the number of new images that a range is for.
 const fresh = 400
 
-// interval is where the accuracy on a few hundred new images falls in 95% of cases, if it was a share of n others. It is Wilson's interval (1927) for
+// Interval is where the accuracy on a few hundred new images falls in 95% of cases, if it was a share of n others. It is Wilson's interval (1927) for
 // the noise of both samples, whose groups have a design effect.
-func interval(share float64, n int, effect float64) (low, high float64) {
+func Interval(share float64, n int, effect float64) (low, high float64) {
 	return confidence.Interval(share, max(1, confidence.Worth(n*fresh/(n+fresh), effect)))
 }
 
 // Familiar describes a score on images of learned series, which are worth so many images with even classes.
 func Familiar(score float64, images, worth int) *wire.Familiar {
 	f := &wire.Familiar{Images: images, Score: score}
-	f.Low, f.High = interval(score, worth, 1)
+	f.Low, f.High = Interval(score, worth, 1)
 	return f
 }
 
@@ -34,8 +34,8 @@ const fineTuning = 0.03
 // mistakes, so the agreement also bounds both ends.
 func byAgreement(v *wire.CrossValidation, low, high, effect float64) (float64, float64) {
 	const lost = 0.2 // of the disagreements; docs/results.md says how often the range holds
-	teacher, _ := interval(v.Teacher, v.Labels, effect)
-	least, most := interval(v.Agreement, v.Compared, effect)
+	teacher, _ := Interval(v.Teacher, v.Labels, effect)
+	least, most := Interval(v.Agreement, v.Compared, effect)
 	return min(max(low, teacher-lost*(1-v.Agreement)), least), min(high, most+1-teacher)
 }
 
@@ -61,7 +61,7 @@ func Range(f Figures) *wire.Range {
 	teacher := f.Review.Alike // its accuracy on the images that the interval is from
 	switch v := c.CrossValidated; {
 	case c.Accuracy != nil:
-		if r.Low, r.High = interval(*c.Accuracy, c.Images, f.Effect); c.MeanLeads() {
+		if r.Low, r.High = Interval(*c.Accuracy, c.Images, f.Effect); c.MeanLeads() {
 			r.Low, r.High, r.MeanRecall = c.ByClass.Low, c.ByClass.High, true
 		}
 		if c.Teacher != nil {
@@ -70,8 +70,8 @@ func Range(f Figures) *wire.Range {
 	case v != nil && v.Untrained > 0:
 		v = new(*v)
 		v.Labels, r.MeanRecall = cmp.Or(f.Worth, v.Labels), v.MeanRecall
-		r.Low, _ = interval(min(v.Untrained, v.Teacher), v.Labels, f.Effect)
-		_, r.High = interval(max(v.Untrained, v.Teacher), v.Labels, f.Effect)
+		r.Low, _ = Interval(min(v.Untrained, v.Teacher), v.Labels, f.Effect)
+		_, r.High = Interval(max(v.Untrained, v.Teacher), v.Labels, f.Effect)
 		r.High = min(1, r.High+fineTuning)
 		r.Low *= v.Learned // a student that has not learned its labels is short of both
 		if v.Compared > 0 {

@@ -92,7 +92,7 @@ func rareClasses(c wire.Classifier, effect float64) (out []string) {
 		return nil
 	}
 	if b.Leads {
-		low, high := interval(deref(c.Accuracy), c.Images, effect)
+		low, high := Interval(deref(c.Accuracy), c.Images, effect)
 		out = append(out, fmt.Sprintf("The classes are uneven, and the student has learned to find all equally well. Where they are as frequent as in training, "+
 			"expect an accuracy of %s to %s, and more with --prior labels.", percent(low), percent(high)))
 	} else if b.Mean != nil {

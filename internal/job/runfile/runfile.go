@@ -20,7 +20,7 @@ const (
 
 var known = regexp.MustCompile(`^(` + strings.Join([]string{
 	`(run|summary|history|packed|report|paces/\d+)\.json`, `answers\.safetensors`, `(mistakes|caught)\.png`, `predicted\.(png|svg)`, `features\.(npy|names\.txt)`, `classes\.csv`,
-	`listing\.gz`, `(best/)?quick\.safetensors`,
+	`listing\.gz`, `(best/)?quick\.safetensors`, `best/variant\.json`,
 	`checkpoints/\d{8,}/[^/]+\.(json|safetensors)`,
 	`(student|measured|best|best/teacher)/((config|threshold|confidence|calibration|teacher|learned|cascade)\.json|(model|prior|head|novelty|sites)\.safetensors)`,
 	`models/(teacher|second|init)/.+`,

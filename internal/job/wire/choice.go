@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,13 +15,35 @@ const BestFolder = "best"
 
 // Choice sets the models that a run can deliver side by side.
 type Choice struct {
-	Models  []Offer `json:"models"`             // the cheapest first
+	Models  []Offer `json:"models"`             // in the order of job.BestValues
 	Images  int     `json:"images"`             // held-out ones, which measure the models
 	AtSites bool    `json:"at_sites,omitempty"` // these are from the job's sites, and not from home
 	Int8    bool    `json:"int8,omitempty"`     // the teacher is stored and runs in int8
 	Chosen  string  `json:"chosen"`             // the model that evaluate.best chooses, or would choose
 	Reason  string  `json:"reason"`             // why
 	Folder  string  `json:"folder,omitempty"`   // of the chosen model; "": it was not written
+	Goal    *Goal   `json:"goal,omitempty"`     // nil without evaluate.min_accuracy
+}
+
+// Goal is the accuracy that the chosen model should have on new images, or the mean recall if that leads.
+type Goal struct {
+	Accuracy float64 `json:"accuracy"`
+	Needed   float64 `json:"needed"` // on the held-out images, to leave room for chance; above 1 if they are too few
+	Missed   bool    `json:"missed"`
+}
+
+// Missed reports whether the chosen model falls short of its goal. The choice may be nil.
+func (c *Choice) Missed() bool { return c != nil && c.Goal != nil && c.Goal.Missed }
+
+func (g Goal) text() string {
+	switch asked := fmt.Sprintf("--min-accuracy %g", g.Accuracy); {
+	case g.Needed > 1:
+		return fmt.Sprintf("The held-out images are too few to show %s, even if all were right. Add images, or hold out more with --hold-out.\n", asked)
+	case g.Missed:
+		return fmt.Sprintf("It misses %s, which takes %.1f%% on the held-out images, to leave room for chance. More images help most.\n", asked, 100*g.Needed)
+	default:
+		return fmt.Sprintf("%s takes %.1f%% on the held-out images, to leave room for chance.\n", asked, 100*g.Needed)
+	}
 }
 
 // Offer is one of those models. Its costs are those of the form in which it is delivered.
@@ -28,7 +51,7 @@ type Offer struct {
 	Model      string   `json:"model"`                 // a value of evaluate.best other than job.BestAuto
 	Accuracy   *float64 `json:"accuracy,omitempty"`    // nil: the held-out images have no classes
 	Agreement  *float64 `json:"agreement,omitempty"`   // with the teacher, if they have no labels
-	AsStudent  *float64 `json:"as_student,omitempty"`  // of the model with a quick student: how often it gives the student's answer
+	AsStudent  *float64 `json:"as_student,omitempty"`  // of a faster form of the student: how often it gives the student's answer
 	MeanRecall *float64 `json:"mean_recall,omitempty"` // beside the accuracy, if the job aims at it
 	Figure     string   `json:"figure,omitempty"`      // the score for tags or a number
 
@@ -60,7 +83,7 @@ func (c *Choice) Table() string {
 		fmt.Fprintf(&out, "%-7s  %s  %5.1f MB  %5.1f ms per image", o.Model, o.score(), o.Megabytes, o.Milliseconds)
 		if o.Model == job.BestCascade {
 			fmt.Fprintf(&out, " on average, and %.1f for the %.0f%% that go to the teacher", o.Worst, 100*o.TeacherShare)
-		} else if o.Model == job.BestQuick {
+		} else if o.Worst > 0 {
 			fmt.Fprintf(&out, " on average, and %.1f for the %.0f%% that go on to the student", o.Worst, 100*o.StudentShare)
 		}
 		if o.FamiliarShare != nil {
@@ -71,20 +94,24 @@ func (c *Choice) Table() string {
 	return out.String()
 }
 
-func (o Offer) score() string {
+// Share returns the figure that the table has for a model, if that is a share of the held-out images, and what it measures.
+func (o Offer) Share() (share *float64, measure string) {
 	switch {
 	case o.MeanRecall != nil:
-		return fmt.Sprintf("%5.1f%% mean recall", 100**o.MeanRecall)
+		return o.MeanRecall, "mean recall"
 	case o.Accuracy != nil:
-		return fmt.Sprintf("%5.1f%% right", 100**o.Accuracy)
+		return o.Accuracy, "right"
 	case o.Agreement != nil:
-		return fmt.Sprintf("%5.1f%% as the teacher", 100**o.Agreement)
-	case o.AsStudent != nil:
-		return fmt.Sprintf("%5.1f%% as the student", 100**o.AsStudent)
-	case o.Figure != "":
-		return o.Figure
+		return o.Agreement, "as the teacher"
 	}
-	return "not measured"
+	return o.AsStudent, "as the student"
+}
+
+func (o Offer) score() string {
+	if share, measure := o.Share(); share != nil {
+		return fmt.Sprintf("%5.1f%% %s", 100**share, measure)
+	}
+	return cmp.Or(o.Figure, "not measured")
 }
 
 // Text is the table with the outcome, and the commands that get the other models. run is the run's folder, as a shell takes it. A nil choice has no text.
@@ -94,7 +121,7 @@ func (c *Choice) Text(run string) string {
 	}
 	text := ""
 	if len(c.Models) > 1 {
-		text = "Models to choose from, in float32 on one core"
+		text = "Models to choose from, on one core"
 		if c.Int8 {
 			text = "Models to choose from, with the teacher in int8, on one core"
 		}
@@ -108,15 +135,20 @@ func (c *Choice) Text(run string) string {
 	}
 	if c.Folder != "" && c.Chosen == job.BestQuick {
 		text += fmt.Sprintf("%s has the quick student: %s.\n", c.Folder, c.Reason)
+	} else if c.Folder != "" && (c.Chosen == job.BestQuicker || c.Chosen == job.BestInt8) {
+		text += fmt.Sprintf("%s is the %s model: %s.\n", c.Folder, c.Chosen, c.Reason)
 	} else if c.Folder != "" {
 		text += fmt.Sprintf("%s is the %s: %s.\n", c.Folder, c.Chosen, c.Reason)
+	}
+	if c.Goal != nil {
+		text += c.Goal.text()
 	}
 	if o := c.Offer(c.Chosen); c.Folder != "" && o != nil && o.Model == job.BestCascade && o.TeacherShare == 0 {
 		text += "warning: this cascade never asks its teacher, so it is no better than its student; --teacher-share 0.2 would make it ask.\n"
 	}
 	for _, o := range c.Models {
-		if o.Model != job.BestStudent && o.Model != job.BestQuick && (c.Folder == "" || o.Model != c.Chosen) {
-			text += fmt.Sprintf("To get the %s:  pupil eval %s --best=%[1]s\n", o.Model, run)
+		if o.Model != job.BestStudent && o.Model != job.BestQuick && o.Model != job.BestInt8 && (c.Folder == "" || o.Model != c.Chosen) {
+			text += fmt.Sprintf("To get the %s:  pupil eval %s --best=%s\n", strings.Replace(o.Model, job.BestQuicker, "quicker model", 1), run, o.Model)
 		}
 	}
 	return text

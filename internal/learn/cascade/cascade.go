@@ -25,7 +25,7 @@ const (
 	Teacher = "teacher"
 )
 
-// Version is that of the File.
+// Version is that of the File, and of the VariantFile.
 const Version = 1
 
 // Record is the content of the File.

@@ -208,7 +208,7 @@ func TestQuickThresholdHolds(t *testing.T) {
 				missed++
 			}
 		}
-		if missed > draws/10 || meanPassed > cascade.MostPassed {
+		if missed > draws/10 || meanPassed > cascade.MostPassed(224) {
 			t.Errorf("%+v: %d of %d thresholds change too many answers, and they pass on %.2f", c, missed, draws, meanPassed)
 		}
 	}
@@ -230,11 +230,73 @@ func TestQuickThresholdSeesABlindSpot(t *testing.T) {
 	}
 }
 
+// forms are a student and its faster forms.
+var forms = []cascade.Candidate{
+	{Model: cascade.Student, Score: 0.95, Cost: cascade.Cost{Milliseconds: 10, Megabytes: 17}},
+	{Model: cascade.Quick, Score: 0.95, Cost: cascade.Cost{Milliseconds: 6, Megabytes: 17}},
+	{Model: cascade.Int8, Score: 0.94, Cost: cascade.Cost{Milliseconds: 5, Megabytes: 17}},
+	{Model: cascade.Quicker, Score: 0.92, Cost: cascade.Cost{Milliseconds: 4, Megabytes: 17}},
+}
+
 func TestWithoutTeacher(t *testing.T) {
-	for limit, want := range map[float64]string{0: cascade.Quick, 12: cascade.Student, 6: cascade.Quick, 1: cascade.Quick} {
-		o := cascade.Options{Student: cascade.Cost{Milliseconds: 10}, Quick: &cascade.Cost{Milliseconds: 5}, Limit: cascade.Cost{Milliseconds: limit}}
-		if got, reason := o.WithoutTeacher(); got != want || strings.Contains(reason, "no model is within") != (limit == 1) {
-			t.Errorf("within %v ms: %s, since %s", limit, got, reason)
+	for limit, want := range map[cascade.Cost]string{
+		{}: cascade.Quick, {Milliseconds: 12}: cascade.Student, {Milliseconds: 7}: cascade.Quick, {Milliseconds: 5}: cascade.Int8, {Milliseconds: 4.5}: cascade.Quicker,
+		{Milliseconds: 1}: cascade.Quicker, {Megabytes: 20}: cascade.Student, {Megabytes: 1}: cascade.Student,
+	} {
+		o := cascade.Options{Student: forms[0].Cost, Limit: limit}
+		if got, reason := o.WithoutTeacher(forms); got != want || strings.Contains(reason, "no model is within") != (limit.Milliseconds+limit.Megabytes == 1) {
+			t.Errorf("within %v: %s, since %s", limit, got, reason)
+		}
+	}
+	if got, _ := (cascade.Options{}).WithoutTeacher([]cascade.Candidate{forms[0], forms[3]}); got != cascade.Student {
+		t.Errorf("without a limit and a quick student, the model is %s", got)
+	}
+}
+
+func TestReaching(t *testing.T) {
+	all := append(slices.Clone(forms), cascade.Candidate{Model: cascade.Teacher, Score: 0.98, Cost: cascade.Cost{Milliseconds: 60, Megabytes: 30}})
+	for _, c := range []struct {
+		score, limit float64
+		want         string
+		reached      bool
+	}{
+		{0.9, 0, cascade.Quicker, true}, {0.95, 0, cascade.Quick, true}, {0.96, 0, cascade.Teacher, true},
+		{0.99, 0, cascade.Teacher, false}, {0.96, 20, cascade.Student, false}, {0.9, 1, "", false},
+	} {
+		if got, reached := (cascade.Options{Limit: cascade.Cost{Milliseconds: c.limit}}).Reaching(all, c.score); got != c.want || reached != c.reached {
+			t.Errorf("%+v: %q, %v", c, got, reached)
+		}
+	}
+}
+
+// TestThresholdForAnAccuracy has a teacher that mends every second one of the student's 40 least sure answers of 200.
+func TestThresholdForAnAccuracy(t *testing.T) {
+	var trials []cascade.Trial
+	for i := range 200 {
+		if trials = append(trials, cascade.Trial{Gap: float64(i), Student: 1, Teacher: 1}); i < 40 && i%2 == 0 {
+			trials[i].Student = 0
+		}
+	}
+	o := cascade.Options{Student: cascade.Cost{Milliseconds: 1}, Teacher: cascade.Cost{Milliseconds: 10}, Curve: new(cascade.NewCurve(trials))}
+	if share := o.Curve.Gaps.Share(o.QuickerThreshold()); share != 0.1 {
+		t.Errorf("a quicker model passes on %v unasked", share)
+	}
+	for _, c := range []struct{ lacking, limit, least, most float64 }{
+		{-0.02, 0, 0, 0}, {0.05, 0, 0.09, 0.11}, {0.05, 9, 0.09, 0.11}, {0.05, 1.6, 0.01, 0.06}, {0.2, 0, 0.2, 0.5},
+	} {
+		o.Lacking, o.Limit.Milliseconds = &c.lacking, c.limit
+		if share := o.Curve.Gaps.Share(o.Threshold()); share < c.least || share > c.most {
+			t.Errorf("%+v: %v of the images go on", c, share)
+		}
+	}
+}
+
+func TestDecodeVariant(t *testing.T) {
+	for text, ok := range map[string]bool{
+		`{"version":1,"model":"int8"}`: true, `{"version":1,"model":"quicker"}`: true, `{"version":1,"model":"student"}`: false, `{"version":2,"model":"int8"}`: false, ``: false,
+	} {
+		if _, err := cascade.DecodeVariant([]byte(text)); (err == nil) != ok {
+			t.Errorf("%s: %v", text, err)
 		}
 	}
 }

@@ -1,7 +1,9 @@
 package cascade
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 )
 
 // Cascade names the model that has both networks, beside Student and Teacher.
@@ -20,9 +22,9 @@ type Cost struct{ Milliseconds, Megabytes float64 }
 type Options struct {
 	Student, Teacher, Limit Cost
 
-	Quick *Cost    // the mean, of the student after its quick student; nil: it has none
-	Lead  *float64 // the teacher's in accuracy or skill; nil: not measured
-	Curve *Curve   // nil: there can be no cascade
+	Lead    *float64 // the teacher's in accuracy or skill; nil: not measured
+	Curve   *Curve   // nil: there can be no cascade
+	Lacking *float64 // what the student lacks of the accuracy that is wanted; nil: none is
 }
 
 // Lead is that of Options for some trials, of which there must be at least one.
@@ -33,12 +35,25 @@ func Lead(trials []Trial) (mean float64) {
 	return mean
 }
 
-// Threshold is the cascade's: the most accurate one within a limit on the time, or else the cheapest that loses little. There must be a Curve.
-func (o Options) Threshold() float64 {
-	if o.Limit.Milliseconds == 0 {
-		return o.Curve.cheapest()
+// Threshold is the cascade's: the most accurate one within a limit on the time, or else the cheapest that loses little. A lower one will do if it gives the
+// accuracy that is wanted. There must be a Curve.
+func (o Options) Threshold() float64 { return o.threshold(o.Curve.cheapest()) }
+
+// QuickerThreshold is Threshold for the options whose Student is a quick student, and whose Teacher is the student. Unless they ask for a time or an accuracy,
+// the least sure tenth of the images goes on, since that mends most of the quick student's mistakes.
+func (o Options) QuickerThreshold() float64 { return o.threshold(o.Curve.Gaps.Threshold(0.1)) }
+
+func (o Options) threshold(usual float64) float64 {
+	limited := o.Limit.Milliseconds > 0
+	if limited {
+		usual = o.Curve.within((o.Limit.Milliseconds - o.Student.Milliseconds) / o.Teacher.Milliseconds)
 	}
-	return o.Curve.within((o.Limit.Milliseconds - o.Student.Milliseconds) / o.Teacher.Milliseconds)
+	if o.Lacking != nil {
+		if enough, found := o.Curve.reaching(*o.Lacking); found && (!limited || enough < usual) {
+			return enough
+		}
+	}
+	return usual
 }
 
 // Both is the mean cost of a cascade whose teacher takes a share of the images.
@@ -82,16 +97,45 @@ func (o Options) Choose() (model, reason string) {
 // QuickReason says why the model with a quick student is chosen.
 const QuickReason = "it is the cheapest model that should be within half a point of the student"
 
-// WithoutTeacher is Choose among the student alone and the student after its quick student, which must exist. A limit asks for the most accurate model.
-func (o Options) WithoutTeacher() (model, reason string) {
-	switch over := o.exceeded(o.Student); {
-	case o.Limit == Cost{}:
+// Candidate is one of a run's models.
+type Candidate struct {
+	Model string
+	Score float64 // on the held-out images; only Reaching looks at it
+	Cost
+}
+
+// WithoutTeacher is Choose among the student and its faster forms, which come in the order of falling accuracy. A limit asks for the most accurate model.
+func (o Options) WithoutTeacher(forms []Candidate) (model, reason string) {
+	switch over, allowed := o.exceeded(o.Student), o.allowed(forms); {
+	case o.Limit == Cost{} && slices.ContainsFunc(forms, func(c Candidate) bool { return c.Model == Quick }):
 		return Quick, QuickReason
+	case o.Limit == Cost{}:
+		return Student, "no faster model should be within half a point of it"
 	case over == "":
 		return Student, "no model that is clearly more accurate is within the limits"
-	case o.exceeded(*o.Quick) == "":
-		return Quick, "it is the most accurate model within " + over
+	case len(allowed) > 0:
+		return allowed[0].Model, "it is the most accurate model within " + over
+	case o.exceeded(Cost{Megabytes: o.Student.Megabytes}) != "":
+		return Student, "no model is within " + over + ", and none is smaller"
 	default:
-		return Quick, "no model is within " + over + ", and it comes nearest"
+		return slices.MinFunc(forms, byTime).Model, "no model is within " + over + ", and it comes nearest"
 	}
 }
+
+// Reaching returns the fastest model within the limits that has some score, or else the most accurate one. Of equals it takes the first. If no model is within
+// the limits, it returns "".
+func (o Options) Reaching(all []Candidate, score float64) (model string, reached bool) {
+	allowed := o.allowed(all)
+	if enough := slices.DeleteFunc(slices.Clone(allowed), func(c Candidate) bool { return c.Score < score }); len(enough) > 0 {
+		return slices.MinFunc(enough, byTime).Model, true
+	} else if len(allowed) == 0 {
+		return "", false
+	}
+	return slices.MaxFunc(allowed, func(a, b Candidate) int { return cmp.Compare(a.Score, b.Score) }).Model, false
+}
+
+func (o Options) allowed(all []Candidate) []Candidate {
+	return slices.DeleteFunc(slices.Clone(all), func(c Candidate) bool { return o.exceeded(c.Cost) != "" })
+}
+
+func byTime(a, b Candidate) int { return cmp.Compare(a.Milliseconds, b.Milliseconds) }

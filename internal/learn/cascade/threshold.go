@@ -19,6 +19,7 @@ func (t Trial) weight() float64 { return cmp.Or(t.Weight, 1) }
 type Curve struct {
 	Gaps      Gaps
 	gains     []float64 // [k]: if the teacher takes the k images with the smallest gaps
+	counted   []float64 // The trials themselves show these gains, without smoothing.
 	variances []float64 // of the gains, from one sample of images to another
 }
 
@@ -26,7 +27,7 @@ type Curve struct {
 // threshold far. So the chances that the teacher corrects an answer, and that it spoils one, are each smoothed by a logistic function of the gap.
 func NewCurve(trials []Trial) Curve {
 	trials = slices.SortedFunc(slices.Values(trials), func(a, b Trial) int { return cmp.Compare(a.Gap, b.Gap) })
-	c, n := Curve{gains: []float64{0}, variances: []float64{0}}, float64(len(trials))
+	c, n := Curve{gains: []float64{0}, counted: []float64{0}, variances: []float64{0}}, float64(len(trials))
 	var corrected, spoiled, weights []float64
 	for _, t := range trials {
 		weights = append(weights, t.weight())
@@ -35,6 +36,7 @@ func NewCurve(trials []Trial) Curve {
 	corrected, spoiled = smooth(c.Gaps, corrected, weights), smooth(c.Gaps, spoiled, weights)
 	for i, w := range weights {
 		c.gains = append(c.gains, c.gains[i]+w*(corrected[i]-spoiled[i])/n)
+		c.counted = append(c.counted, c.counted[i]+w*(trials[i].Teacher-trials[i].Student)/n)
 		c.variances = append(c.variances, c.variances[i]+w*w*(corrected[i]+spoiled[i])/(n*n))
 	}
 	return c
@@ -64,6 +66,17 @@ func (c Curve) within(share float64) float64 {
 	allowed := c.gains[:1+int(n*max(0, share-math.Sqrt(share*(1-share)/n)))]
 	enough := slices.Max(allowed) - negligible
 	return c.Gaps.Threshold(float64(slices.IndexFunc(allowed, func(gain float64) bool { return gain >= enough })) / n)
+}
+
+// reaching returns the lowest threshold that adds some accuracy, if any does. Both the smoothed and the counted gain must show it, so that a few lucky
+// images do not decide.
+func (c Curve) reaching(gain float64) (threshold float64, found bool) {
+	for k := range c.gains {
+		if min(c.gains[k], c.counted[k]) >= gain {
+			return c.Gaps.Threshold(float64(k) / float64(len(c.Gaps))), true
+		}
+	}
+	return 0, false
 }
 
 // smooth returns the values of the logistic function of x that fits some weighted probabilities best, by Newton's method. A weak penalty keeps the function finite

@@ -61,3 +61,16 @@ func TestReachHoldsOnAverage(t *testing.T) {
 		t.Errorf("a mean precision of %v", mean)
 	}
 }
+
+func TestToShow(t *testing.T) {
+	for _, n := range []int{20, 130, 5000} {
+		low, _ := confidence.Interval(0.9, n)
+		for _, goal := range []float64{0.3, 0.8, 0.95} {
+			needed := confidence.ToShow(goal, 0.9, low)
+			begins, _ := confidence.Interval(min(1, needed), n)
+			if needed <= 1 && math.Abs(begins-goal) > 1e-9 || needed > 1 && begins >= goal {
+				t.Errorf("%v of %d images are to show %v, but their interval begins at %v", needed, n, goal, begins)
+			}
+		}
+	}
+}

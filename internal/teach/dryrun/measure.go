@@ -2,6 +2,7 @@ package dryrun
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"pupil/internal/base/system"
@@ -10,15 +11,13 @@ import (
 	"pupil/internal/net/blockwise"
 )
 
-// CostOf measures a network: the size of its weights in float32, and the shortest of a few runs on one image with one thread.
+// CostOf measures a network: the size of its weights in float32, and its Milliseconds.
 func CostOf(m *model.Model) (*wire.Cost, error) {
-	const runs, warmUp, patience = 10, 20 * time.Millisecond, 3 * time.Second // enough for several runs of a large teacher
-	compute, release, err := m.Trial()
+	times, err := Milliseconds(m)
 	if err != nil {
 		return nil, err
 	}
-	defer release()
-	c := &wire.Cost{Milliseconds: math.Inf(1), Int8: m.Int8 || m.Config.Int8}
+	c := &wire.Cost{Milliseconds: times[0], Int8: m.Quantized()}
 	for _, l := range m.Network.Layers() {
 		c.Megabytes += 4 * float64(l.Parameters) / 1e6
 	}
@@ -32,20 +31,39 @@ func CostOf(m *model.Model) (*wire.Cost, error) {
 			return nil, err
 		}
 	}
-	began, used := time.Now(), system.ProcessorSeconds()
-	run := 0
-	for ; run < 2 || time.Since(began) < warmUp || run < runs && time.Since(began) < patience; run++ { // the first one builds the graph
-		elapsed := system.Stopwatch()
-		if err := compute(); err != nil {
+	return c, nil
+}
+
+// Milliseconds returns the shortest of a few runs of each network, on one image with one thread. They take turns, so that their ratios hold on a busy machine.
+func Milliseconds(models ...*model.Model) ([]float64, error) {
+	const runs, warmUp, patience = 10, 20 * time.Millisecond, 3 * time.Second // enough for several runs of a large teacher
+	var computes []func() error
+	for _, m := range models {
+		compute, release, err := m.Trial()
+		if err != nil {
 			return nil, err
 		}
-		c.Milliseconds = min(c.Milliseconds, 1000*elapsed().Seconds())
+		defer release()
+		computes = append(computes, compute)
+	}
+	shortest, used, run := slices.Repeat([]float64{math.Inf(1)}, len(models)), make([]float64, len(models)), 0
+	for began := time.Now(); run < 2 || time.Since(began) < warmUp || run < runs && time.Since(began) < patience; run++ { // the first one builds the graph
+		for i, compute := range computes {
+			before, elapsed := system.ProcessorSeconds(), system.Stopwatch()
+			if err := compute(); err != nil {
+				return nil, err
+			}
+			shortest[i] = min(shortest[i], 1000*elapsed().Seconds())
+			used[i] += system.ProcessorSeconds() - before
+		}
 	}
 	// On a busy machine every run may have waited for a core. Processor time does not count that, but is too coarse to use otherwise.
-	if mean := 1000 * (system.ProcessorSeconds() - used) / float64(run); mean > 0 && 2*mean < c.Milliseconds {
-		c.Milliseconds = mean
+	for i, seconds := range used {
+		if mean := 1000 * seconds / float64(run); mean > 0 && 2*mean < shortest[i] {
+			shortest[i] = mean
+		}
 	}
-	return c, nil
+	return shortest, nil
 }
 
 // CostOfQuick returns the milliseconds that a student's quick student takes for an image.
@@ -54,9 +72,9 @@ func CostOfQuick(m *model.Model) (float64, error) {
 	if err != nil {
 		return 0, err
 	}
-	c, err := CostOf(half)
+	times, err := Milliseconds(half)
 	if err != nil {
 		return 0, err
 	}
-	return c.Milliseconds, nil
+	return times[0], nil
 }

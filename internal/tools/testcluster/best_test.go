@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"pupil/coordinator/plan"
+	"pupil/internal/cli/config"
 	"pupil/internal/evaluate"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
@@ -75,6 +77,7 @@ func TestBest(t *testing.T) {
 		t.Errorf("the update has %+v, after a share of %v", s.Choice, s.Init.OldTeacherShare)
 	}
 
+	expect(t, string(runIn(t, folder, programs.Worker, "eval run --best --min-accuracy 0.1")), "run/best is the .*: it is the fastest", "--min-accuracy 0.1 takes")
 	expect(t, string(runIn(t, folder, programs.Worker, "eval run --best=teacher")), "run/best is the teacher", "To get the cascade")
 	if right, share := rightOf(t, folder, "run/best few/test"); right < 0.8 || share > 0 {
 		t.Errorf("the teacher has %v, and a share of %v", right, share)
@@ -163,5 +166,31 @@ func TestBestOfOtherLabels(t *testing.T) {
 			t.Errorf("%s: %+v", name, s.Choice)
 		}
 		expect(t, string(runIn(t, folder, programs.Worker, "predict --json "+name+"/best few/test/5")), c.answer, `"novelty":`)
+	}
+}
+
+// TestMinAccuracy: a run that misses it still delivers, and has an exit code of its own. An update keeps the goal.
+func TestMinAccuracy(t *testing.T) {
+	t.Parallel()
+	folder, programs := clothes(t, 40), testcluster.Build(t)
+	for _, c := range []struct {
+		program, args, says string
+		code                int
+	}{
+		{programs.Coordinator, "train few/train run --min-accuracy 90", "a share below 1", config.ExitUsage},
+		{programs.Coordinator, "train few/train run --min-accuracy 0.9 --site few/test", "cannot be combined with --site", config.ExitUsage},
+		{programs.Coordinator, "train few/train none --min-accuracy 0.9 --hold-out 0" + hasty("none"), "takes 20 held-out images", config.ExitUsage},
+		{programs.Coordinator, "train few/train run --min-accuracy 0.999" + hasty(fashionTeacher()), "cannot show --min-accuracy 0.999(?s:.*)run/best is the", config.ExitShort},
+		{programs.Worker, "predict run few/test/1", "few/test/1/", config.ExitDone},
+		{programs.Worker, "eval run --best --min-accuracy 0.5 --max-mb 0.1", "It misses --min-accuracy 0.5", config.ExitShort},
+		{programs.Worker, "eval run --best --min-accuracy 0.5", "run/best is the cascade: it is the fastest", config.ExitDone},
+		{programs.Coordinator, "update run few/test --set steps=10", "too few to show --min-accuracy 0.999", config.ExitShort},
+	} {
+		cmd := exec.CommandContext(t.Context(), c.program, strings.Fields(c.args)...)
+		cmd.Dir = folder
+		out, _ := cmd.CombinedOutput()
+		if expect(t, string(out), c.says); cmd.ProcessState.ExitCode() != c.code {
+			t.Fatalf("%s exits with %d:\n%s", c.args, cmd.ProcessState.ExitCode(), out)
+		}
 	}
 }

@@ -175,6 +175,10 @@ func drawn(x, y string, k kind, lines []series) (template.HTML, error) {
 	if k == logarithmic && p.X.Min > 0 && p.X.Max > p.X.Min {
 		p.X.Scale, p.X.Tick.Marker = plot.LogScale{}, plot.LogTicks{Prec: -1}
 	}
+	return asSVG(p)
+}
+
+func asSVG(p *plot.Plot) (template.HTML, error) {
 	canvas := vgsvg.New(width, height)
 	p.Draw(draw.Crop(draw.New(canvas), 0, -margin, 0, -margin))
 	var b bytes.Buffer

@@ -14,6 +14,7 @@ import (
 	"text/tabwriter"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/job/wire"
 	"pupil/internal/model"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/nn"
@@ -39,7 +40,8 @@ type Report struct {
 	Classifier *comparison.Profile `json:"classifier,omitempty"` // of the first network; nil: it has none for these classes
 	Curve      *comparison.Curve   `json:"-"`                    // of that classifier; nil: it has more than two classes
 
-	Answers *Answers `json:"-"` // for the page; nil: it has only the table and the plots
+	Answers *Answers     `json:"-"` // for the page; nil: it has only the table and the plots
+	Choice  *wire.Choice `json:"-"` // The page shows the models that the run has ended with; nil: it had no choice.
 }
 
 // Notes say how far the figures can be trusted.
@@ -241,5 +243,9 @@ func (r *Report) HTML(w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	return parsed.Execute(w, map[string]any{"Report": r, "Curve": curve, "Summary": r.Answers.summary(), "Lines": r.lines(), "Charts": charts})
+	choice, err := drawChoice(r.Choice)
+	if err != nil {
+		return err
+	}
+	return parsed.Execute(w, map[string]any{"Report": r, "Curve": curve, "Choice": choice, "Summary": r.Answers.summary(), "Lines": r.lines(), "Charts": charts})
 }

@@ -82,8 +82,8 @@ metadata:
 spec:
   podFailurePolicy:
     rules:
-      - action: FailJob # the run was cancelled
-        onExitCodes: {containerName: train, operator: In, values: [3]}
+      - action: FailJob # the run was cancelled, or its model misses --min-accuracy
+        onExitCodes: {containerName: train, operator: In, values: [3, 5]}
       - action: Ignore # an eviction is not one of the attempts
         onPodConditions: [{type: DisruptionTarget, status: "True"}]
   template: {{- $pod | nindent 4 }}
