@@ -238,7 +238,9 @@ func (f finished) checkCost(ctx context.Context) error {
 	}
 	own := w.Start
 	if s.Architecture != arch.ONNX {
-		g, err := arch.New(arch.Config{Architecture: s.Architecture, Width: s.Width, Size: s.Size, Channels: s.Channels, Outputs: t.Outputs})
+		c := s.Backbone()
+		c.Outputs = t.Outputs
+		g, err := arch.New(c)
 		if err != nil {
 			return err
 		}

@@ -162,14 +162,14 @@ func (l *library) open(ctx context.Context, flag, address, folder string) (*reci
 	}
 	c := found.Config
 	model := &recipe.Model{
-		Location: address, Architecture: c.Architecture, Width: c.Width, Size: c.Size, Channels: c.Channels, Classes: c.Classes, Outputs: c.Outputs,
+		Location: address, Architecture: c.Architecture, Width: c.Width, Widths: c.Widths, Size: c.Size, Channels: c.Channels, Classes: c.Classes, Outputs: c.Outputs,
 		Landmarks: c.Landmarks, Detects: c.Transformer.Query > 0, Finds: tasks.Traits(c.Task).Detected,
 	}
 	var g *graph.Graph
 	if found.ONNX != nil {
 		g, model.Fixed = found.ONNX.Graph, found.ONNX.Fixed()
 	} else if g, err = arch.New(arch.Config{
-		Architecture: c.Architecture, Width: c.Width, Size: c.Size, Channels: c.Channels, Transformer: c.Transformer, Listing: c.Listing,
+		Architecture: c.Architecture, Width: c.Width, Widths: c.Widths, Size: c.Size, Channels: c.Channels, Transformer: c.Transformer, Listing: c.Listing,
 	}); err != nil {
 		return nil, usage.Errorf("%s: %w", flag, err)
 	}

@@ -69,7 +69,7 @@ func (c Config) candidates(teacher, start *recipe.Model, classes int) (all []can
 		n.Outputs = classes
 	}
 	if s := start; s != nil {
-		n.Architecture, n.Width, n.Size, n.Channels = s.Architecture, s.Width, min(s.Size, leastInput), s.Channels
+		n.Architecture, n.Width, n.Widths, n.Size, n.Channels = s.Architecture, s.Width, s.Widths, min(s.Size, leastInput), s.Channels
 		return []candidate{{network: n}}
 	}
 	for _, s := range stock.ByCost {

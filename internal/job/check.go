@@ -1,6 +1,7 @@
 package job
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"strings"
@@ -31,6 +32,7 @@ func (d *decoder) check(s *Spec) {
 	d.checkKept(s)
 	d.checkStudent(s.Student)
 	d.checkTrainSize(s)
+	d.checkHalfEvery(s)
 	d.checkOutputs(s)
 	d.checkDense(s)
 	d.checkPatches(s)
@@ -253,7 +255,7 @@ func (d *decoder) checkNames(h Head) {
 func (d *decoder) checkStudent(s Student) {
 	d.checkSHA256("student.init_sha256", s.InitSHA256, "student.init", s.Init)
 	d.checkSHA256("student.origin", s.Origin, "student.init", s.Init)
-	if !d.ok("student.architecture", "student.width", "student.size", "student.channels") {
+	if !d.ok("student.architecture", "student.width", "student.widths", "student.size", "student.channels") {
 		return
 	}
 	if d.ok("student.continues", "student.init") && s.Continues && s.Init == "" {
@@ -266,8 +268,10 @@ func (d *decoder) checkStudent(s Student) {
 		d.checkFolded(s)
 		return
 	}
-	g, err := arch.New(arch.Config{Architecture: s.Architecture, Width: s.Width, Size: s.Size, Channels: s.Channels})
-	if err != nil {
+	g, err := arch.New(s.Backbone())
+	if err != nil && s.Widths != "" {
+		d.fault("student.widths", "does not suit %v", err)
+	} else if err != nil {
 		d.fault("student.width", "does not suit %v", err)
 	} else if !d.ok("student.freeze", "student.init") {
 		return
@@ -289,10 +293,26 @@ func (d *decoder) checkTrainSize(s *Spec) {
 	}
 }
 
+func (d *decoder) checkHalfEvery(s *Spec) {
+	const key = "student.half_every"
+	switch v, size := s.Student, cmp.Or(s.Student.TrainSize, s.Student.Size); {
+	case v.HalfEvery == 0 || !d.ok(key, "student.size", "student.train_size"):
+	case v.HalfEvery == 1:
+		d.fault(key, "is 1, so no step would have the full size; use 2 or more, or halve student.size")
+	case size%2 != 0 || size < 2*minSize:
+		d.fault(key, "needs views with an even size of %d pixels or more, but they have %d; change that, or remove it", 2*minSize, size)
+	case v.Architecture == arch.ONNX || v.Integer > 0 || v.Decoder > 0 || s.Dataset.Faces || s.Uses(FeaturesMap):
+		d.fault(key, "cannot be combined with the architecture onnx, student.integer, a decoder, dataset.faces or a loss on a map; remove it")
+	}
+}
+
 // checkFolded checks a student whose layers are known only once student.init is opened.
 func (d *decoder) checkFolded(s Student) {
 	if d.ok("student.init") && s.Init == "" {
 		d.fault("student.init", "is missing, but the architecture onnx takes its layers from it; name a folder with model.onnx")
+	}
+	if s.Widths != "" {
+		d.fault("student.widths", "is set, but the architecture onnx has the widths of student.init; remove it")
 	}
 	if s.Width != 1 {
 		d.fault("student.width", "is %v, but the architecture onnx has the widths of student.init; remove it", s.Width)

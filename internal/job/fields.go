@@ -308,6 +308,10 @@ func networkFields() []Field {
 			Meaning: "Channel multiplier.",
 		},
 		{
+			Path: "student.widths", Type: TypeText, Default: `""`,
+			Meaning: "The channels that a [cut](networks.md#a-cut-student) has left to each convolution and linear layer, with spaces between them. 0 drops a residual branch.",
+		},
+		{
 			Path: "student.outputs", Type: TypeInteger, Unit: "classes", Default: "0", Bounds: closed(0, 1<<20),
 			Meaning: "Number of logits. 0 follows the teacher, or else the dataset. Requires a loss term on logits.",
 		},
@@ -322,6 +326,10 @@ func networkFields() []Field {
 		{
 			Path: "student.train_size", Type: TypeInteger, Unit: "pixels", Default: "0", Bounds: closed(0, maxSize),
 			Meaning: "Width and height of the views in training, if they are [smaller than the input](views.md#smaller-views). 0 means size.",
+		},
+		{
+			Path: "student.half_every", Type: TypeInteger, Unit: "steps", Default: "0", Bounds: closed(0, 1000),
+			Meaning: "One step in so many sees its views at half their width and height, which trains the [quick student](best.md#the-quick-student). 0 means none.",
 		},
 		{
 			Path: "student.decoder", Type: TypeInteger, Unit: "pixels", Default: "0", Bounds: closed(0, anchor.PyramidStride),

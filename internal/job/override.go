@@ -47,6 +47,7 @@ func override(root *yaml.Node, text string) []Fault {
 		dropSHA256(root, key)
 		if key == "student.size" || key == "student.integer" && node.Value != "0" { // the file's views were chosen for another student
 			dropBelow(root, "student.train_size")
+			dropBelow(root, "student.half_every")
 		}
 	}
 	return nil

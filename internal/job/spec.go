@@ -1,6 +1,7 @@
 package job
 
 import (
+	"pupil/internal/net/arch"
 	"slices"
 	"strings"
 )
@@ -197,6 +198,9 @@ type Student struct {
 	Init         string  `yaml:"init" json:"init"`                 // URL of a folder with model.safetensors; "": random
 
 	TrainSize int `yaml:"train_size" json:"train_size,omitempty"` // height and width of the views in training; 0: Size
+	HalfEvery int `yaml:"half_every" json:"half_every,omitempty"` // One step in so many halves them, as a quick student does; 0: none.
+
+	Widths string `yaml:"widths" json:"widths,omitempty"` // of a cut network's layers; see arch.Widths
 
 	IdentityInit bool `yaml:"identity_init" json:"identity_init,omitempty"` // random weights begin close to the identity
 
@@ -224,6 +228,11 @@ type Student struct {
 
 	InitSHA256 string `yaml:"init_sha256" json:"init_sha256,omitempty"` // expected hash of Init's weights file; "": any
 	Origin     string `yaml:"origin" json:"origin,omitempty"`           // checksum of the weights beside Init that the student starts from; "": Init's own
+}
+
+// Backbone describes the student's network without its heads.
+func (s Student) Backbone() arch.Config {
+	return arch.Config{Architecture: s.Architecture, Width: s.Width, Widths: arch.Widths(s.Widths), Size: s.Size, Channels: s.Channels}
 }
 
 // Views are the two augmentations of one image. Without a teacher only the student's is used, whatever the policy.

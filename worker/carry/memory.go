@@ -40,6 +40,9 @@ func need(j *setup.Job, live bool, stored int) (wire.Need, error) {
 	if err != nil {
 		return wire.Need{}, fmt.Errorf("student: %w", err)
 	}
+	if j.Halved != nil { // Its graph has a quarter of the pixels.
+		activations += activations / 4
+	}
 	in := j.Trained.Config()
 	views := 4 * int64(feed.DefaultPrefetch*c.Batch*in.Size*in.Size*in.Channels)
 	n := wire.Need{Shared: program + student.Training.Shared() + 4*int64(stored), Lane: activations + student.Training.Gradients + views}

@@ -192,7 +192,8 @@ func (t *Trainer) openRun(ctx context.Context, a agent.Assignment) (*run, error)
 	r.trainer, err = train.New(train.Config{
 		Batch: a.Spec.Batch, Lanes: a.Spec.Lanes, Threads: t.Threads, Places: taught.Places, Steps: j.Steps,
 		Epoch:   func(step int) int { return step / j.Order.StepsPerEpoch() },
-		Student: j.Trained, Freeze: a.Spec.Student.Freeze, FreezeNorms: a.Spec.Student.FreezeNorms, WideStatistics: a.Spec.WideStatistics,
+		Student: j.Trained, Halved: j.Halved, HalfEvery: a.Spec.Student.HalfEvery,
+		Freeze: a.Spec.Student.Freeze, FreezeNorms: a.Spec.Student.FreezeNorms, WideStatistics: a.Spec.WideStatistics,
 		Teacher: teacher, Answers: len(answers) / images, Features: features, Loss: j.Loss, Heads: j.Heads, Scenes: j.Scenes,
 		Schedule: scheduleOf(j), Refit: refitScheduleOf(j, j.Steps), Retiming: j.Retiming, Rounding: rounding,
 		GradientBits: a.Spec.GradientBits, ClipNorm: a.Spec.Optimizer.ClipNorm, Collapse: train.Collapse(a.Spec.Collapse), Plateau: r.plateau(judge), Cooldown: r.cooldown(judge),

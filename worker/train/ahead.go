@@ -65,7 +65,7 @@ func (l *lane) workAhead(ctx context.Context, position int) bool {
 	defer l.release()
 	var took time.Duration
 	l.begun = time.Now()
-	l.ahead.begun = l.training.Begin(batch.Student) == nil
+	l.ahead.begun = l.build(position) == nil && l.training.Begin(l.input(batch.Student)) == nil
 	l.end(spanAhead, &took)
 	l.phases.forward += took
 	return true

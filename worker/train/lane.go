@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"pupil/internal/kernel"
+	floats "pupil/internal/kernel/vector"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
@@ -20,16 +21,17 @@ import (
 // lane computes one lane's part of a step: its own graph and buffers over the weights that all lanes share. It may be
 // another lane of the job in another generation.
 type lane struct {
-	trainer  *Trainer
-	number   int // of the job's lanes
-	size     int // images
-	warming  bool
-	training *nettrain.Training
-	network  *graph.Graph // of training
-	teacher  *teacher     // nil: supervised
-	scenes   *sceneLane   // nil unless the job has Scenes
-	loss     *loss.Lane
-	divide   func(n, each int, f func(from, to int)) // the graph's
+	trainer     *Trainer
+	number      int // of the job's lanes
+	size        int // images
+	warming     bool
+	whole, half sized
+	*sized                 // the one of these that the lane computes now
+	halves      []float32  // the views of a step at half the size
+	teacher     *teacher   // nil: supervised
+	scenes      *sceneLane // nil unless the job has Scenes
+	loss        *loss.Lane
+	divide      func(n, each int, f func(from, to int)) // the graph's
 
 	gradients, statistics []float32
 	sent                  []float32        // of the gradients: they themselves, or their sketch
@@ -50,6 +52,18 @@ type lane struct {
 	computing bool      // the lane has one of the places
 	skipped   int
 	calls     int // of the loss's sums, so far
+}
+
+// sized is a lane's graph for views of one size.
+type sized struct {
+	training *nettrain.Training // nil: it has not been needed yet
+	network  *graph.Graph       // of training
+}
+
+func (s *sized) close() {
+	if s.training != nil {
+		s.training.Close()
+	}
 }
 
 // newLane makes a graph that has to become a lane.
@@ -82,31 +96,47 @@ func newLane(t *Trainer) (*lane, error) {
 			l.pairs = append(l.pairs, sampledPair(size, p.shape.C))
 		}
 	}
-	return l, l.build()
+	return l, l.build(0)
 }
 
-// build gives the lane a graph of the network that the trainer computes now, unless it has one.
-func (l *lane) build() (err error) {
+// build makes the lane compute the network of a position in the job's plan, and gives it a graph of that unless it has one.
+func (l *lane) build(position int) (err error) {
 	t, c := l.trainer, &l.trainer.config
-	if l.network == t.computed.graph {
+	next, network := &l.whole, t.computed.graph
+	if c.HalfEvery > 0 && position%c.HalfEvery == c.HalfEvery-1 {
+		next, network = &l.half, c.Halved.Graph()
+	}
+	if l.sized != next || next.network != network {
+		l.sized, l.ahead.begun = next, false
+	}
+	if l.network == network {
+		l.divide = l.training.Divide
 		return nil
 	}
-	if l.training != nil {
-		l.training.Close()
-	}
+	l.sized.close()
 	var outputs []graph.Output
 	for _, h := range c.Heads {
 		outputs = append(outputs, h.Student)
 	}
-	l.training, err = nettrain.New(t.computed.graph, t.computed.weights, nettrain.Config{
+	l.training, err = nettrain.New(network, t.computed.weights, nettrain.Config{
 		Batch: l.size, Freeze: c.Freeze, FreezeNorms: c.FreezeNorms, Outputs: outputs, Loss: l.criterion,
 		Gradients: l.gradients, Statistics: l.statistics[:len(t.state.Model.Buffers)], OnGradient: l.onGradient, Places: t.places,
 	})
 	if err != nil {
 		return fmt.Errorf("student: %w", err)
 	}
-	l.network, l.divide, l.ahead.begun = t.computed.graph, l.training.Divide, false
+	l.network, l.divide = network, l.training.Divide
 	return nil
+}
+
+// input returns a batch's views as the lane's graph takes them.
+func (l *lane) input(views []float32) []float32 {
+	if l.sized == &l.whole {
+		return views
+	}
+	c := l.trainer.config.Student.Config()
+	l.halves = floats.AppendHalved(l.halves[:0], views, c.Size, c.Channels)
+	return l.halves
 }
 
 // among gives the lane a teacher that suits its share of the threads, as one of so many lanes.
@@ -144,15 +174,14 @@ func (l *lane) warm() error {
 			return fmt.Errorf("teacher: %w", err)
 		}
 	}
-	return l.training.Run(black(l.trainer.config.Student.Config()))
+	return l.training.Run(l.input(black(l.trainer.config.Student.Config())))
 }
 
 // close releases the lane's graphs.
 func (l *lane) close() {
 	l.ahead.release()
-	if l.training != nil {
-		l.training.Close()
-	}
+	l.whole.close()
+	l.half.close()
 	if l.teacher != nil {
 		l.teacher.close()
 	}
@@ -162,7 +191,7 @@ func (l *lane) close() {
 func (l *lane) step(ctx context.Context) (err error) {
 	t := l.trainer
 	l.ctx, l.err, l.result, l.skipped, l.calls = ctx, nil, evaluated{}, 0, 0
-	if err := l.build(); err != nil {
+	if err := l.build(t.position); err != nil {
 		return err
 	}
 	l.begin()
@@ -197,7 +226,7 @@ func (l *lane) step(ctx context.Context) (err error) {
 	if begun {
 		err = l.training.Continue()
 	} else {
-		err = l.training.Run(l.batch.Student)
+		err = l.training.Run(l.input(l.batch.Student))
 	}
 	if err != nil {
 		return fmt.Errorf("lane %d: %w", l.number, err)

@@ -143,13 +143,15 @@ type Config struct {
 	Places chan struct{}
 
 	Student        *nn.Network
-	Freeze         int        // of its stages; see package net/train
-	FreezeNorms    bool       // likewise
-	WideStatistics bool       // sum the norms' statistics with twice the bits, so that small variances survive
-	GradientBits   int        // to which the largest sum of a large tensor is rounded; 0: as many as fit
-	Teacher        *nn.Frozen // that all lanes share; nil: supervised training
-	Answers        int        // in place of a Teacher: the number of its logits, which each batch brings as Known
-	Features       int        // likewise, of its pooled features, or of those under each of the student's cells
+	Halved         *nn.Network // the Student at half its size; nil without HalfEvery
+	HalfEvery      int         // The last of every so many steps computes it, on the means of blocks of 2 x 2 pixels.
+	Freeze         int         // of its stages; see package net/train
+	FreezeNorms    bool        // likewise
+	WideStatistics bool        // sum the norms' statistics with twice the bits, so that small variances survive
+	GradientBits   int         // to which the largest sum of a large tensor is rounded; 0: as many as fit
+	Teacher        *nn.Frozen  // that all lanes share; nil: supervised training
+	Answers        int         // in place of a Teacher: the number of its logits, which each batch brings as Known
+	Features       int         // likewise, of its pooled features, or of those under each of the student's cells
 	Loss           *loss.Loss
 	Heads          []objective.Head  // where the loss's heads come from, in its order
 	Scenes         *objective.Scenes // nil unless the student learns masks or boxes

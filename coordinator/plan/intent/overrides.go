@@ -70,6 +70,11 @@ func (o Overrides) OnlyViews() bool {
 	return !slices.ContainsFunc(o.set, func(text string) bool { return !under(text, "views") })
 }
 
+// Sets reports whether an override is of one of some keys, or of a key below them.
+func (o Overrides) Sets(keys ...string) bool {
+	return slices.ContainsFunc(o.set, func(text string) bool { return under(text, keys...) })
+}
+
 // OfStudent returns the overrides that change the student, and so belong in a probe of its steps.
 func OfStudent(set []string) []string {
 	return slices.DeleteFunc(slices.Clone(set), func(text string) bool { return !under(text, "student") })
@@ -94,7 +99,7 @@ func (o Overrides) StoredViews() (views int, set bool) {
 	if v := o.spec.Views; v.Stored {
 		return v.Repeat, v.Repeat > 1
 	}
-	return 0, slices.ContainsFunc(o.set, func(text string) bool { return under(text, "views.stored") })
+	return 0, o.Sets("views.stored")
 }
 
 // SetBatch reports whether they set the batch or the lanes.

@@ -71,7 +71,11 @@ func (r *Recipe) Fit(measured, teacher float64) (enough bool) {
 		r.writeEpochs(seconds, r.cost.step*slowdown, teacher/slowdown)
 	}
 	enough = r.epochs >= r.rung.epochs || teacher/slowdown > dominant
-	if epochs := r.request.Overrides.Epochs(r.plan.batch(), r.request.Pictures.Train); epochs > 0 {
+	epochs := r.request.Overrides.Epochs(r.plan.batch(), r.request.Pictures.Train)
+	if r.halves(cmp.Or(epochs, r.epochs)) {
+		r.writeHalfSteps(seconds)
+	}
+	if epochs > 0 {
 		r.epochs, r.minutes = math.Ceil(100*epochs)/100, r.minutes*epochs/r.epochs
 		enough = enough && (r.rung.views == 0 || epochs >= r.rung.epochs) // a shorter job would not learn the views
 	}

@@ -80,7 +80,8 @@ type Model struct {
 	Location     string // as the job file names it
 	Architecture string
 	Width        float64
-	Size         int // of its images
+	Widths       arch.Widths // of a cut network
+	Size         int         // of its images
 	Channels     int
 	Features     int       // channels of its last map
 	Patch        int       // pixels of a side of a transformer's patches; 0: it is convolutional

@@ -8,7 +8,6 @@ import (
 	"pupil/coordinator/plan/threshold"
 	"pupil/internal/base/plural"
 	"pupil/internal/job"
-	"pupil/internal/learn/cascade"
 )
 
 // The smallest and the largest input of a network, in pixels.
@@ -79,6 +78,9 @@ func (r *Recipe) writeStudent() {
 	}
 	if f.set("student.architecture", n.architecture, why); !w.imported {
 		f.set("student.width", n.width, "channel multiplier; wider is more accurate but slower")
+	}
+	if w.Start != nil {
+		f.add("student.widths", string(w.Start.Widths), "the channels that a cut has left to each layer")
 	}
 	if w.dense {
 		r.writeDecoder()
@@ -186,13 +188,6 @@ func (r *Recipe) writeEvaluation() {
 		f.add("evaluate.max_mb", w.Best.Megabytes, "its size, at most")
 		f.add("evaluate.min_accuracy", w.Best.Accuracy, "the fastest model that should have this accuracy on new images is taken")
 	}
-}
-
-// quickens reports whether the run tries a quick student. A student that was chosen to meet --max-ms has none, since a hard image would then take longer.
-func (r *Recipe) quickens() bool {
-	w, p := r.request, r.request.Pictures
-	suits := w.fineTuned && !w.imported && w.traits().Solvable && w.Supervised() && w.rounding() == 0 && w.MaxSize == 0 && w.MinRecall == ""
-	return suits && r.rung.size >= cascade.LeastQuickSize && p.Held+p.Spare >= cascade.LeastQuickImages
 }
 
 // validating is the number of held-out images that may steer the training. Those from home cannot tell how far the student has come at a site.

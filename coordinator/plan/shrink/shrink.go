@@ -21,6 +21,7 @@ const Images = 192
 // Config has the settings of a survey and its cuts.
 type Config struct {
 	Backbone bool                  // the network will get new heads, so its features may be cut too
+	Labels   []int                 // With the class of each image, a cut's damage is to what tells the classes apart, and not to all features. It needs Backbone.
 	Threads  int                   // 0: all processors
 	Progress func(done, total int) // may be nil; Measure and each Cut count separately
 }
@@ -31,6 +32,7 @@ type Survey struct {
 	outputs  []int
 	fixed    []int // the values that keep their channels
 	images   [][]float32
+	labels   []int // of those; none: all features count
 	slots    chan struct{}
 	progress func(done, total int)
 
@@ -57,7 +59,8 @@ func Measure(ctx context.Context, g *graph.Graph, images []float32, c Config) (*
 		return nil, err
 	}
 	s := outline(g, c)
-	s.images, s.slots, s.progress = interleaved(images, g.Values[0].Len()), make(chan struct{}, cmp.Or(c.Threads, system.Threads())), c.Progress
+	s.images, s.labels = interleaved(slices.Collect(slices.Chunk(images, g.Values[0].Len()))), interleaved(c.Labels)
+	s.slots, s.progress = make(chan struct{}, cmp.Or(c.Threads, system.Threads())), c.Progress
 	s.slots <- struct{}{} // the calling goroutine's
 	if s.progress == nil {
 		s.progress = func(int, int) {}
@@ -90,13 +93,10 @@ func outline(g *graph.Graph, c Config) *Survey {
 }
 
 // interleaved lists images in bit-reversed order. Some steps take only the first or the last ones, which must be a fair sample even of sorted images.
-func interleaved(images []float32, size int) (list [][]float32) {
-	order := subset.All(len(images) / size)
+func interleaved[T any](images []T) []T {
+	order := subset.All(len(images))
 	slices.SortFunc(order, func(a, b int) int { return cmp.Compare(bits.Reverse(uint(a)), bits.Reverse(uint(b))) })
-	for _, i := range order {
-		list = append(list, images[i*size:][:size])
-	}
-	return list
+	return subset.Pick(images, order)
 }
 
 // Least is the smallest share that the network can be cut to, rounded up to a hundredth.
@@ -124,6 +124,16 @@ func (s *Survey) Cut(ctx context.Context, share float64) (*graph.Graph, error) {
 		return nil, err
 	}
 	return s.cut(ctx, p)
+}
+
+// Kept returns the teacher's channels that a cut to some share leaves, by value.
+func (s *Survey) Kept(share float64) (channels [][]int, err error) {
+	p, err := s.allot(share)
+	for v := 0; v < len(s.net.Values) && err == nil; v++ {
+		kept, _ := s.channels(p, v)
+		channels = append(channels, kept)
+	}
+	return channels, err
 }
 
 func (s *Survey) cut(ctx context.Context, p plan) (*graph.Graph, error) {

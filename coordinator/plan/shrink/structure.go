@@ -33,9 +33,6 @@ type branch struct {
 
 func (b *branch) sum() int { return b.ops[len(b.ops)-1] }
 
-// dense reports whether each of an operation's output channels depends on all input channels by weights.
-func dense(o graph.Op) bool { return o.Type == graph.Conv || o.Type == graph.Linear }
-
 // channelwise reports whether an operation treats each channel, or each group of them, alone.
 func channelwise(g *graph.Graph, o graph.Op) bool {
 	switch o.Type {
@@ -58,7 +55,7 @@ func (s *Survey) findBlocks() {
 		if uses[o.Out] == 0 {
 			continue
 		}
-		if b.ops != nil && pending == uses[b.to] && (dense(o) || pending > 1) {
+		if b.ops != nil && pending == uses[b.to] && (o.Dense() || pending > 1) {
 			s.blocks, b = append(s.blocks, b), block{from: b.to}
 		}
 		b.ops, b.to = append(b.ops, i), o.Out

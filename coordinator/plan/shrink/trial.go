@@ -8,6 +8,7 @@ import (
 
 	"pupil/internal/base/random/elementary"
 	"pupil/internal/kernel/vector"
+	"pupil/internal/learn/fewshot"
 	"pupil/internal/net/graph"
 )
 
@@ -19,11 +20,12 @@ const (
 // trials measure what single cuts do to the features. They go through the network block by block, so that none computes what lies before its cut.
 type trials struct {
 	*Survey
-	teacher  []*part     // by block
-	at       int         // the block in which the current cuts begin
-	inputs   [][]float32 // of that block
-	features [][]float32 // the teacher's
-	logits   [][]float32 // the teacher's, once the trials have reached the classifier
+	teacher  []*part       // by block
+	at       int           // the block in which the current cuts begin
+	inputs   [][]float32   // of that block
+	features [][]float32   // the teacher's
+	logits   [][]float32   // the teacher's, once the trials have reached the classifier
+	readout  *fewshot.Head // tells the classes by the features; nil: the images have no labels
 }
 
 // measure finds the damage of every cut. The trials' images stay out of the moments, since channels stand in best on the images that they were fitted to.
@@ -49,12 +51,46 @@ func (s *Survey) measure(ctx context.Context) error {
 	if !finite(slices.Concat(t.features...)) {
 		return errNotFinite
 	}
+	if err := t.fitReadout(ctx, len(s.images)-n); err != nil {
+		return err
+	}
 	for t.at = range s.blocks {
 		if err := t.tryBlock(ctx, step); err != nil {
 			return err
 		}
 	}
 	return t.tryClassifier(ctx, held, step)
+}
+
+// fitReadout fits a ridge regression to the labels of the first images, if there are any.
+func (t *trials) fitReadout(ctx context.Context, images int) error {
+	const penalty = 100 // images that the prior is worth
+	if len(t.labels) == 0 || images == 0 {
+		return nil
+	}
+	features, classes := slices.Clone(t.images[:images]), slices.Max(t.labels)+1
+	if err := t.part(t.net, 0, t.net.Value(graph.Pooled)).advance(ctx, features); err != nil {
+		return err
+	}
+	targets := slices.Repeat([]float32{-1 / float32(classes)}, images*classes)
+	for i, label := range t.labels[:images] {
+		targets[i*classes+label]++
+	}
+	t.readout = fewshot.WeightedRidge(slices.Concat(features...), len(features[0]), targets, slices.Repeat([]float64{1}, images), penalty)
+	return nil
+}
+
+// compared returns what a trial compares of some images' features: the readout's scores, or else the features themselves.
+func (t *trials) compared(features [][]float32) (all []float32) {
+	if t.readout == nil {
+		return slices.Concat(features...)
+	}
+	for _, row := range features {
+		for k, bias := range t.readout.Bias {
+			all = append(all, bias+float32(vector.Dot(row, t.readout.Weights[k*len(row):][:len(row)])))
+		}
+	}
+	return all
 }
 
 // tryClassifier tries the cuts of hidden layers after the features. Their damage is to the logits.
@@ -158,7 +194,7 @@ func (t *trials) try(ctx context.Context, g *graph.Graph, last int) (float64, er
 			return 0, err
 		}
 	}
-	x, y := slices.Concat(values...), slices.Concat(want...)
+	x, y := t.compared(values), t.compared(want)
 	return unbounded(vector.Dot(x, y) / max(tiny, math.Sqrt(vector.Dot(x, x)*vector.Dot(y, y)))), nil
 }
 

@@ -174,13 +174,12 @@ func (f *fitting) footprintOn(chip string, backbone *graph.Graph, side int) (fla
 
 // cut returns the backbone and the side for which the damage of the cut and that of having fewer pixels add up to the least.
 func (f *fitting) cut(ctx context.Context, sides []int, d *dataset.Dataset, progress func(done, total int)) (_ *graph.Graph, chosen int, _ error) {
-	const ample = 160 // pixels, beyond which a survey only takes longer
 	largest, surveyed := sides[len(sides)-1], sides[0]
 	if flash, ram, err := f.footprint(f.bound(), largest); err != nil || flash <= f.Flash && ram <= f.RAM {
 		return f.bound(), largest, err
 	}
 	for _, side := range sides {
-		if side <= ample {
+		if side <= surveyedSide {
 			surveyed = side
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"pupil/augment"
 	"pupil/coordinator/plan/shrink"
 	"pupil/internal/base/plain"
+	"pupil/internal/base/subset"
 	"pupil/internal/data/dataset"
 	"pupil/internal/model"
 	"pupil/internal/model/inference"
@@ -22,6 +23,9 @@ import (
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
 )
+
+// surveyedSide is the size in pixels beyond which the survey of a backbone only takes longer.
+const surveyedSide = 160
 
 // Network is a trained network that can be trained further.
 type Network struct {
@@ -75,7 +79,7 @@ func (n *Network) Measure(ctx context.Context, d *dataset.Dataset, progress func
 }
 
 func (n *Network) measure(ctx context.Context, d *dataset.Dataset, c shrink.Config) error {
-	images, err := n.sample(ctx, d)
+	images, _, err := sample(ctx, n.folded, d, subset.All(d.Count()))
 	if err != nil {
 		return fmt.Errorf("read a sample of the images: %w", err)
 	}
@@ -106,27 +110,27 @@ func (n *Network) Limit(megabytes float64) error {
 	return err
 }
 
-// sample returns the network's inputs [images, size, size, channels] for an even sample of a dataset.
-func (n *Network) sample(ctx context.Context, d *dataset.Dataset) ([]float32, error) {
-	m, err := model.NewModel(n.folded.Network, n.folded.State, n.folded.Config)
+// sample returns a network's inputs [images, size, size, channels] for an even sample of some images of a dataset, and their labels.
+func sample(ctx context.Context, network *trained.Model, d *dataset.Dataset, numbers []int) (images []float32, labels []int, err error) {
+	m, err := model.NewModel(network.Network, network.State, network.Config)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	count, view := min(shrink.Images, d.Count()), make([]float32, m.View().Len())
-	images := make([]float32, 0, count*len(view))
+	count, view := min(shrink.Images, len(numbers)), make([]float32, m.View().Len())
+	images = make([]float32, 0, count*len(view))
 	for i := range count {
-		_, data, err := d.Sample(ctx, i*d.Count()/count)
+		image, data, err := d.Sample(ctx, numbers[i*len(numbers)/count])
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		if m.Decode(view, data, augment.Key{}) == nil {
-			images = append(images, view...)
+			images, labels = append(images, view...), append(labels, image.Label)
 		}
 	}
 	if len(images) == 0 {
-		return nil, errors.New("none can be decoded")
+		return nil, nil, errors.New("none can be decoded")
 	}
-	return images, nil
+	return images, labels, nil
 }
 
 // Sketch returns the layers that a cut to some share would leave. It is far quicker than Save.

@@ -50,6 +50,7 @@ type Job struct {
 
 	Student       *nn.Network
 	Trained       *nn.Network    // Student as the steps compute it: at student.train_size, with the same parameters
+	Halved        *nn.Network    // Trained at half its size; nil without student.half_every
 	StudentConfig nn.ModelConfig // config.json of the student's folder
 
 	Teacher       *nn.Network // nil: supervised, or taught by TeacherFile
@@ -259,7 +260,7 @@ func (j *Job) TeacherFreeze() infer.FreezeConfig {
 
 func (j *Job) buildStudent(ctx context.Context) (err error) {
 	s := j.Spec.Student
-	c := arch.Config{Architecture: s.Architecture, Width: s.Width, Size: s.Size, Channels: s.Channels}
+	c := s.Backbone()
 	if j.Spec.Uses(job.FeaturesLogits) { // else a classifier would never learn
 		c.Outputs = j.outputs()
 	}
@@ -287,6 +288,10 @@ func (j *Job) buildStudent(ctx context.Context) (err error) {
 	if j.Trained = j.Student; err == nil && s.TrainSize > 0 {
 		c.Size = s.TrainSize
 		j.Trained, err = nn.New(c)
+	}
+	if err == nil && s.HalfEvery > 0 {
+		c.Size /= 2
+		j.Halved, err = nn.New(c)
 	}
 	if err != nil {
 		return fmt.Errorf("student: %w", err)

@@ -123,6 +123,9 @@ type Config struct {
 	Size         int     `json:"size"`         // height and width of the images, in pixels
 	Channels     int     `json:"channels"`     // of the images: 1 or 3
 
+	// Widths narrows the layers one by one; "": the network is whole.
+	Widths Widths `json:"widths,omitempty"`
+
 	// Projection is the width of a linear layer on the pooled features, besides the classifier; 0: none, as in other libraries.
 	// With a decoder, the layer reads one of the decoder's maps instead.
 	Projection int `json:"projection,omitempty"`
@@ -218,6 +221,12 @@ func (v variant) graphAt(c Config, n naming, height, width int) (*graph.Graph, e
 		b.Config.Outputs = 0
 	}
 	err := v.build(b)
+	if err == nil && c.Widths != "" {
+		var narrowed *graph.Graph
+		if narrowed, err = c.Widths.narrow(b.Graph); err == nil {
+			b.Graph = narrowed
+		}
+	}
 	if err == nil && c.Decoder > 0 {
 		err = b.decoder(c.Decoder, c.Outputs)
 	}
@@ -260,6 +269,9 @@ func (c Config) Validate() error {
 	}
 	if c.Listing != "" && (c.Architecture != ONNX || c.Transformer != Transformer{}) {
 		faults = append(faults, errors.New("graph needs the architecture onnx, and does not go with a transformer"))
+	}
+	if c.Widths != "" && f == nil {
+		faults = append(faults, errors.New("widths is only for the convolutional architectures that have a name"))
 	}
 	if c.Hidden != 0 && (f == nil || !f.hidden) {
 		faults = append(faults, fmt.Errorf("hidden is %d; only a mobilenet_v2 can have such a layer", c.Hidden))

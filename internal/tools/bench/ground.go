@@ -110,6 +110,8 @@ type attempt struct {
 	Weights string  `json:"weights,omitempty"` // the start of their SHA-256, which any machine of the kernel class repeats
 	Recipe  string  `json:"recipe,omitempty"`  // the task's fingerprint
 
+	Forms map[string]form `json:"forms,omitempty"` // of the default's first seed, where PyTorch is among the ways; nil: not timed yet
+
 	stale bool
 }
 
@@ -137,7 +139,7 @@ const groundHelp = `Try the default in many situations, against simpler ways.
 
 The tier heads fits the teachers' heads to cached features. The tier short trains students for two minutes on parts of the sets, and the tier long for ten
 on whole sets. Runs are planned for the speeds in ground.yaml, so a busy or slow machine only takes longer. The word speeds checks these, and
-times measures the milliseconds of the recorded students. Those two need a quiet machine.
+times measures the milliseconds of the recorded students, and of a whole set's other models beside OpenVINO. Those two need a quiet machine.
 
 A result is kept until its situation, the speeds or the recipe change. To judge a change before you adopt it, give it a name with --trial. That runs only the
 default, and compares it with the recorded one seed by seed.`

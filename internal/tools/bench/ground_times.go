@@ -27,7 +27,14 @@ func (g *ground) timeStudents(ctx context.Context) error {
 			return fmt.Errorf("%s: %w", record, err)
 		}
 		for _, a := range g.kept.by(byDefault).where(func(a attempt) bool { return a.Weights == t.weights() && g.only.MatchString(a.String()) }) {
-			if a.MS, err = milliseconds(ctx, filepath.Join(strings.TrimSuffix(record, ".json"), wire.StudentFolder)); err == nil {
+			run := strings.TrimSuffix(record, ".json")
+			a.MS, err = milliseconds(ctx, filepath.Join(run, wire.StudentFolder))
+			for _, r := range g.Long {
+				if r.situation() == a.situation && r.PyTorch.Step > 0 && a.Seed == 1 && err == nil {
+					a.Forms, err = g.measureForms(ctx, r, run)
+				}
+			}
+			if err == nil {
 				err = g.keep(a)
 			}
 			if err != nil {

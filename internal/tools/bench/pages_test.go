@@ -45,14 +45,16 @@ func TestPages(t *testing.T) {
 	page("README.md", "results", headlines(t, slices.Concat(short, long), all))
 	page("docs/results.md", "short", short.runTables())
 	page("docs/results.md", "long", long.runTables())
+	page("docs/results.md", "forms", long.withForms().formTable())
 	page("docs/defaults.md", "heads", ground.heads().regrets())
 	page("docs/defaults.md", "terms", ground.heads().headTable())
 
-	const file = "docs/cost.svg"
-	if plot := shown.plotCosts(t, "cars"); *update {
-		testfile.Write(t, root+file, plot)
-	} else if !bytes.Equal(testfile.Read(t, root+file), plot) {
-		t.Errorf("%s is stale; run: %s", file, command)
+	for file, plot := range map[string][]byte{"docs/cost.svg": shown.plotCosts(t, "cars"), "docs/speed.svg": long.withForms().plotForms(t)} {
+		if *update {
+			testfile.Write(t, root+file, plot)
+		} else if !bytes.Equal(testfile.Read(t, root+file), plot) {
+			t.Errorf("%s is stale; run: %s", file, command)
+		}
 	}
 }
 

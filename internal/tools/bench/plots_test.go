@@ -3,7 +3,9 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 	"testing"
@@ -71,6 +73,28 @@ func (all results) plotCosts(t *testing.T, dataset string) []byte {
 		}
 		c.add(`<polyline points="%s" fill="none" stroke="%s" stroke-dasharray="2 4"/>`, points, colour)
 	}
+	c.add("</svg>")
+	return c.Bytes()
+}
+
+// plotForms draws the mean score of each model of the attempts from withForms against its mean time.
+func (all attempts) plotForms(t *testing.T) []byte {
+	peer := all.meanForm(inPyTorch)
+	low := math.Round(peer.Score) - 3
+	c := newChart(t, "The mean score on whole sets against the time from a file to its answer", "milliseconds per image, on one core", []float64{2, 3, 4, 5, 6, 7, 8}, 9, low, low+5)
+	labels := map[string]string{inPyTorch: "PyTorch's fine-tune in OpenVINO", runForm: "default", job.BestStudent: "student alone"}
+	for _, name := range append([]string{inPyTorch}, pupilForms...) {
+		f, colour, below := all.meanForm(name), "#2f81f7", 20.0
+		if name == inPyTorch {
+			colour = "#b58900"
+		} else if name == job.BestInt8 { // It lies next to the default.
+			below = -11
+		}
+		x, y := c.x(f.MS), c.y(result{Score: fmt.Sprint(f.Score)})
+		c.add(`<circle cx="%.1f" cy="%.1f" r="5" fill="%s"/>`, x, y, colour)
+		c.text(x, y+below, "middle", cmp.Or(labels[name], name))
+	}
+	c.add(`<text x="%.1f" y="20.5" fill="#2f81f7">● Pupil's models, from one run of ten minutes on each of %d sets</text>`, chartLeft, len(all))
 	c.add("</svg>")
 	return c.Bytes()
 }

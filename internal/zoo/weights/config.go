@@ -44,6 +44,7 @@ type Config struct {
 
 	Transformer arch.Transformer `json:"transformer,omitzero"`
 	Listing     arch.Listing     `json:"graph,omitempty"`
+	Widths      arch.Widths      `json:"widths,omitempty"`
 }
 
 // Normalize is (x - mean) / std for pixels x in [0, 1], a value for each channel.

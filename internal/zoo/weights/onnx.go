@@ -129,7 +129,7 @@ func (m *Model) describeONNX(f *onnxfile.File, sum string, b sidecars, earlier b
 		return err
 	}
 	c.Architecture, c.Width, c.Outputs, c.Projection, c.Hidden, m.ONNX = arch.ONNX, 1, net.Config.Outputs, 0, 0, net
-	c.Listing = "" // of a student's config.json that was copied next to its export
+	c.Listing, c.Widths = "", "" // of a student's config.json that was copied next to its export
 	if c.Decoder != 0 || c.Transformer != (arch.Transformer{}) {
 		return fmt.Errorf("%s describes a decoder or a transformer, which a network in ONNX cannot have", ConfigFile)
 	}

@@ -3,6 +3,7 @@ import os
 import shutil
 import sys
 import tempfile
+import time
 
 import harness
 
@@ -28,7 +29,7 @@ class Answers(harness.Peer):
         request = compiled.create_infer_request()
         reductions = {8: cv2.IMREAD_REDUCED_COLOR_8, 4: cv2.IMREAD_REDUCED_COLOR_4, 2: cv2.IMREAD_REDUCED_COLOR_2}
 
-        def run():
+        def run(file=file):
             with PIL.Image.open(file) as header:
                 spare = min(header.size) / min(width, height)
             pixels = cv2.imread(file, next((flag for factor, flag in reductions.items() if factor <= spare), cv2.IMREAD_COLOR))
@@ -36,6 +37,15 @@ class Answers(harness.Peer):
             return request.infer(pixels[None], share_outputs=True)
 
         self.run = run
+
+    def each(self, files):
+        """Returns the seconds that OpenVINO takes for each file."""
+        seconds = []
+        for file in files:
+            began = time.perf_counter()
+            self.run(file)
+            seconds.append(time.perf_counter() - began)
+        return seconds
 
     def package(self, model, file, programs, folder):
         """Runs the package's source with the programs that were built, as a wheel has them."""
