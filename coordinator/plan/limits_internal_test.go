@@ -14,7 +14,7 @@ import (
 // A network beyond the limits is never asked for, not even when those within them are missing.
 func TestLimitsAndDownloads(t *testing.T) {
 	hub := testhub.Use(t)
-	m := newStages(t, Config{MaxMegabytes: 15})
+	m := newStages(t, Config{MaxMegabytes: 15, Integer: true})
 	found := &survey{shortlist: must(m.withinLimits(&survey{}, 10))}
 	if _, err := m.chooseStudent(t.Context(), m.newDraft(found)); err == nil || !strings.Contains(err.Error(), "pass it to --start-from") {
 		t.Errorf("with an empty hub: %v", err)

@@ -227,7 +227,7 @@ func (l limits) largestShare(sketch func(share float64) (dryrun.Student, error),
 	return 0, fmt.Errorf("--max-ms %g is too low: the deepest cut, to %g, takes %g ms per image on this machine", l.milliseconds, least, roundUp(c.milliseconds))
 }
 
-// cutFolder is in the job's folder, and has the initial weights of a student that was cut to a budget.
+// cutFolder is in the job's folder, and has the initial weights of a student that was cut to a budget or to --max-mb.
 const cutFolder = "cut"
 
 func (c Config) budgeted() bool { return c.Flash > 0 || c.RAM > 0 }

@@ -63,7 +63,11 @@ func (p planner) chooseStudent(ctx context.Context, d draft) (_ student, err err
 			continue
 		}
 		if chosen.start.Stock = true; p.limited() {
-			chosen.maxSize = p.adopt(s.shortlist[i])
+			var fitted candidate
+			if chosen.start, fitted, err = p.cutToLimit(ctx, d, chosen.start, s.shortlist[i]); err != nil {
+				return chosen, fmt.Errorf("cut %s: %w", s.shortlist[i].network.Architecture, err)
+			}
+			chosen.maxSize = p.adopt(fitted)
 		}
 		if first != nil {
 			p.fallBack("the student starts from %s, since %s cannot be downloaded: %v", weights.Name, all[0].Name, first)

@@ -25,6 +25,7 @@ type limits struct {
 type candidate struct {
 	weights stock.Model // zero: the user's own
 	network dryrun.Student
+	cuts    bool // It may lose weights to fit. Its costs are those of the whole network until then.
 
 	milliseconds, megabytes float64
 }
@@ -32,10 +33,14 @@ type candidate struct {
 // Input sizes, in pixels.
 const (
 	leastInput = 96  // at which a network for ImageNet is of use
-	ampleInput = 160 // below which more pixels gain more than a better network does (docs/networks.md)
+	ampleInput = 160 // below which more pixels gain more than a better network does
+	cutInput   = 128 // the same for the default student where it may be cut; see docs/defaults.md
 	mostInput  = 320
 	inputStep  = 32
 )
+
+// leastCut is the lowest limit in megabytes that a network is cut to.
+const leastCut = 3
 
 func (c Config) limited() bool { return c.MaxMilliseconds > 0 || c.MaxMegabytes > 0 }
 
@@ -54,11 +59,12 @@ func (c Config) withinLimits(s *survey, classes int) ([]candidate, error) {
 	} else if c.Start == None {
 		return nil, usage.Errorf("--max-ms and --max-mb choose among pretrained networks; remove either them or --start-from none")
 	}
-	return limits{c.MaxMilliseconds, c.MaxMegabytes, dryrun.Student.Milliseconds}.shortlist(c.candidates(s.given.model, s.start, classes))
+	return limits{c.MaxMilliseconds, c.MaxMegabytes, dryrun.Student.Milliseconds}.shortlist(c.candidates(s.given.model, s.start, classes, !s.traits().Dense && !c.Faces && !c.Integer))
 }
 
-// candidates lists the networks that the flags leave open, the most accurate first, each at its smallest input size.
-func (c Config) candidates(teacher, start *recipe.Model, classes int) (all []candidate) {
+// candidates lists the networks that the flags leave open, the most accurate first, each at its smallest input size. A job that may cut a stock student
+// does without the medium one, which is behind the large one at its size and at its time.
+func (c Config) candidates(teacher, start *recipe.Model, classes int, cuts bool) (all []candidate) {
 	n := dryrun.Student{Width: 1, Size: leastInput, Channels: 3}
 	if teacher != nil {
 		n.Outputs, n.Projection = teacher.Outputs, teacher.Features
@@ -73,9 +79,9 @@ func (c Config) candidates(teacher, start *recipe.Model, classes int) (all []can
 		return []candidate{{network: n}}
 	}
 	for _, s := range stock.ByCost {
-		if !c.Small || s.Model == stock.SmallStudent {
+		if s.Model == stock.SmallStudent || !c.Small && (!cuts || s.Model == stock.LargeStudent) {
 			n.Architecture = s.Architecture
-			all = append(all, candidate{weights: s.Model, network: n})
+			all = append(all, candidate{weights: s.Model, network: n, cuts: cuts})
 		}
 	}
 	return all
@@ -98,20 +104,24 @@ func (p planner) adopt(c candidate) (maxSize int) {
 // shortlist measures the candidates, and returns those within the limits, the most promising first. The last one given must be the cheapest.
 func (l limits) shortlist(all []candidate) (within []candidate, err error) {
 	var c candidate
+	own, ample := l, ampleInput
 	for _, next := range all {
-		if c, err = l.resized(next.network, mostInput); err != nil {
+		if own = l; next.cuts && l.megabytes >= leastCut {
+			own.megabytes = 0
+		}
+		if c, err = own.resized(next.network, mostInput); err != nil {
 			return nil, err
 		}
-		if c.weights = next.weights; l.allow(c) {
+		if c.weights, c.cuts = next.weights, next.cuts; own.allow(c) {
 			within = append(within, c)
 		}
 	}
 	if len(within) == 0 {
-		return nil, usage.Mark(l.refusal(c))
+		return nil, usage.Mark(own.refusal(c))
+	} else if c.cuts {
+		ample = cutInput
 	}
-	slices.SortStableFunc(within, func(a, b candidate) int {
-		return cmp.Compare(min(b.network.Size, ampleInput), min(a.network.Size, ampleInput))
-	})
+	slices.SortStableFunc(within, func(a, b candidate) int { return cmp.Compare(min(b.network.Size, ample), min(a.network.Size, ample)) })
 	return within, nil
 }
 
@@ -160,10 +170,14 @@ func (l limits) refusal(c candidate) error {
 			l.milliseconds, c.network.Architecture, c.network.Size, roundUp(c.milliseconds)))
 	}
 	if exceeds(c.megabytes, l.megabytes) {
-		reasons = append(reasons, fmt.Sprintf("--max-mb %g is too low: the smallest choice, %s, needs --max-mb %g", l.megabytes, c.network.Architecture, roundUp(c.megabytes)))
+		name, least := c.network.Architecture, c.megabytes
+		if c.cuts {
+			name, least = "a cut "+name, min(least, leastCut)
+		}
+		reasons = append(reasons, fmt.Sprintf("--max-mb %g is too low: the smallest choice, %s, needs --max-mb %g", l.megabytes, name, roundUp(least)))
 		c.network.Projection = 0 // exports leave it out
-		if exported, err := c.network.Megabytes(); err == nil && exported/int8Gain <= l.megabytes {
-			reasons = append(reasons, fmt.Sprintf("`pupil export --for tflite --precision int8` then shrinks it to about %g MB", roundUp(exported/int8Gain)))
+		if exported, err := c.network.Megabytes(); err == nil && min(exported, least)/int8Gain <= l.megabytes {
+			reasons = append(reasons, fmt.Sprintf("`pupil export --for tflite --precision int8` then shrinks it to about %g MB", roundUp(min(exported, least)/int8Gain)))
 		}
 	}
 	return errors.New(strings.Join(reasons, "; "))

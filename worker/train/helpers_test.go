@@ -49,7 +49,8 @@ type world struct {
 	bits             int  // of gradients; 0: all
 	rank             int  // of compressed gradients; 0: whole ones
 	freeze           int  // stages, and if there are any, the norms
-	bucket           int  // bytes; 0: by the number of gradients
+	halfEvery        int
+	bucket           int // bytes; 0: by the number of gradients
 	plateau          train.Plateau
 	cooldown         train.Cooldown
 	rounding         *train.Rounding
@@ -236,7 +237,14 @@ func (w *world) config(t testing.TB, threads int, c train.Control) train.Config 
 	if err != nil {
 		t.Fatal(err)
 	}
+	var halved *nn.Network
+	if w.halfEvery > 0 {
+		if halved, err = w.student.Resized(size / 2); err != nil {
+			t.Fatal(err)
+		}
+	}
 	return train.Config{
+		Halved: halved, HalfEvery: w.halfEvery,
 		Batch: images, Lanes: lanes, Threads: threads, Steps: w.steps,
 		Epoch: func(int) int { return 0 }, Student: w.student, Freeze: w.freeze, FreezeNorms: w.freeze > 0, WideStatistics: w.wide,
 		Teacher: teacher, Loss: w.loss(t), Heads: w.heads, Schedule: w.schedule, ClipNorm: w.clip,

@@ -5,6 +5,7 @@ import (
 
 	"pupil/coordinator/plan/intent"
 	"pupil/coordinator/plan/recipe"
+	"pupil/internal/data/matters"
 	"pupil/internal/job"
 )
 
@@ -246,6 +247,32 @@ func TestLetterboxFollowsTheImages(t *testing.T) {
 		f.Aspect, f.Small, f.Large = 4.0/3, 0.1, 0.3
 		if s := yoloxJob(t, 5, func(w *recipe.Requirements) { w.Pictures.Frame = f }); s.Student.Letterbox != want {
 			t.Errorf("%+v gets %v, want %v", f, s.Student.Letterbox, want)
+		}
+	}
+}
+
+// TestLongJobsTrainTheQuickStudent: the steps at half the size give more epochs in the same minutes, on the same rung.
+func TestLongJobsTrainTheQuickStudent(t *testing.T) {
+	untaught := func(w *recipe.Requirements) { w.Teacher, w.Head, w.Distils = nil, false, false }
+	halved, with := climbed(t, 20, untaught)
+	if halved.Student.HalfEvery != 4 || with.Minutes > 20 {
+		t.Errorf("%+v, %+v", halved.Student, with)
+	}
+	overrides, err := intent.Read([]string{"evaluate.quick_student=false"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, change := range map[string]func(*recipe.Requirements){
+		"turned off":        func(w *recipe.Requirements) { w.Overrides = overrides },
+		"the student alone": func(w *recipe.Requirements) { w.Best.Model = job.BestStudent },
+		"a recall":          func(w *recipe.Requirements) { w.MinRecall = "a=0.9" },
+		"a limit":           func(w *recipe.Requirements) { w.MaxSize = 320 },
+		"small details":     func(w *recipe.Requirements) { w.Pictures.Matters = matters.Edges },
+		"a short job":       func(w *recipe.Requirements) { w.Minutes = 3 },
+	} {
+		s, without := climbed(t, 20, func(w *recipe.Requirements) { untaught(w); change(w) })
+		if s.Student.HalfEvery != 0 || name == "turned off" && (without.Size != with.Size || with.Epochs < 1.1*without.Epochs) {
+			t.Errorf("%s: %+v, %+v, against %+v", name, s.Student, without, with)
 		}
 	}
 }

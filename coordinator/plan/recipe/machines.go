@@ -188,7 +188,7 @@ func (r *Recipe) forecast(machines int) Forecast {
 		steps := func(p plan) float64 { return views / float64(p.batch()) }
 		other.request.Workers = machines
 		other.plan = other.bestWith(other.plans(), r.measured, steps)
-		other.minutes = steps(other.plan) * other.step(other.plan, r.measured) / 60
+		other.minutes = steps(other.plan) * other.step(other.plan, r.meanStep()) / 60
 		teacher := (r.cost.views + r.cost.overlap) * float64(r.request.Workers) / float64(machines)
 		other.cost.overlap = other.overlap(other.plan, r.measured, teacher)
 		other.cost.views = teacher - other.cost.overlap

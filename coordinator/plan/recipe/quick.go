@@ -20,7 +20,8 @@ func (r *Recipe) quickens() bool {
 const halfEvery = 4
 
 // halves reports whether a job with time for some epochs at the full size should train its quick student. Small details are lost at half the size, and a loss on
-// a teacher's maps needs all their cells. An update trains it if the old job did, since the student would else forget that size.
+// a teacher's maps needs all their cells. Jobs with sites or unlabelled images have not been measured.
+// An update trains it if the old job did, since the student would else forget that size.
 func (r *Recipe) halves(epochs float64) bool {
 	w, p := r.request, r.request.Pictures
 	unwanted := w.Best.Model == job.BestStudent || w.Overrides.Sets("student.half_every", "student.integer", "student.architecture", "evaluate.quick_student", "loss")
@@ -29,14 +30,22 @@ func (r *Recipe) halves(epochs float64) bool {
 	} else if w.Previous != nil {
 		return w.Previous.Job != nil && w.Previous.Job.Student.HalfEvery > 0
 	}
-	return w.classifies() && epochs*float64(p.Train/r.plan.batch()) >= threshold.HalvingSteps
+	return w.classifies() && p.allLabelled() && w.Sites == "" && epochs*float64(p.Train) >= threshold.HalvingImages
 }
 
 // writeHalfSteps gives the job steps at half the size, and as many more epochs as these save time. The rung stays, so that the time does not go into pixels.
 func (r *Recipe) writeHalfSteps(seconds float64) {
+	r.file.set("student.half_every", halfEvery, "one step in so many sees half the size, which trains the quick student")
+	r.cost.step = r.step(r.plan, r.meanStep())
+	r.writeEpochs(seconds, r.cost.step, 0)
+}
+
+// meanStep is the seconds of a step of the probe, as a mean over the job's steps of both sizes.
+func (r *Recipe) meanStep() float64 {
+	if r.file.index("student.half_every") < 0 {
+		return r.measured
+	}
 	half := r.rung
 	half.size, half.trainSize = half.size/2, half.trainSize/2
-	r.cost.step = r.step(r.plan, r.measured*(halfEvery-1+half.work()/r.rung.work())/halfEvery)
-	r.file.set("student.half_every", halfEvery, "one step in so many sees half the size, which trains the quick student")
-	r.writeEpochs(seconds, r.cost.step, 0)
+	return r.measured * (halfEvery - 1 + half.work()/r.rung.work()) / halfEvery
 }

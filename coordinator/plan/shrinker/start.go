@@ -62,15 +62,19 @@ func SurveyStart(ctx context.Context, address string, d *dataset.Dataset, progre
 	return s, err
 }
 
-// Least is the smallest share of the multiply-adds that a cut can keep.
-func (s *Start) Least() float64 { return s.survey.Least() }
+// keep makes the next cut leave at most a share of the weights, or as few as it can.
+func (s *Start) keep(share float64) {
+	all := 0
+	for _, o := range s.whole.Ops {
+		all += s.whole.Outline(o).Parameters
+	}
+	s.survey.Shed(int((1 - share) * float64(all)))
+}
 
-// Shed makes every cut remove at least so many weights, or as many as it can.
-func (s *Start) Shed(weights int) { s.survey.Shed(weights) }
-
-// Widths returns those that a cut to some share would leave. It is far quicker than Save.
+// Widths returns those that a cut to some share of the weights would leave. It is far quicker than Save.
 func (s *Start) Widths(share float64) (arch.Widths, error) {
-	cut, err := s.survey.Sketch(share)
+	s.keep(share)
+	cut, err := s.survey.Sketch(1)
 	if err != nil {
 		return "", err
 	}
@@ -85,18 +89,18 @@ func (s *Start) Widths(share float64) (arch.Widths, error) {
 	return arch.WidthsOf(channels), nil
 }
 
-// Save cuts the network to at most a share of its multiply-adds, and writes it as a model's folder. Its last layer has a single output, which means nothing.
+// Save cuts the network to at most a share of its weights, and writes it as a model's folder. Its last layer has a single output, which means nothing.
 func (s *Start) Save(ctx context.Context, share float64, to storage.Bucket) (err error) {
 	c := s.model.Config
 	c.Outputs, c.Projection, c.Classes, c.Provenance = min(c.Outputs, 1), 0, nil, nil
 	if c.Widths, err = s.Widths(share); err != nil {
 		return err
 	}
-	kept, err := s.survey.Kept(share)
+	kept, err := s.survey.Kept(1)
 	if err != nil {
 		return err
 	}
-	cut, err := s.survey.Cut(ctx, share)
+	cut, err := s.survey.Cut(ctx, 1)
 	if err != nil {
 		return err
 	}

@@ -56,8 +56,8 @@ const (
 	SomeSkew, GreatSkew = 3, 5
 	// The labels of each class up to which the last steps learn the held-out images too, and how many of those it takes.
 	RefitLabels, RefitHeld = 30, 30 // See docs/defaults.md.
-	// The steps that a job must have time for, before some of them train the quick student.
-	HalvingSteps = 600 // Jobs of 850 steps and more were measured; see docs/defaults.md. Those of two minutes have under 500.
+	// The images that a job's steps must have time for, with repeats, before some steps train the quick student.
+	HalvingImages = 20000 // Jobs with 27,000 and more were measured; see docs/defaults.md. Those of two minutes have under 15,000.
 
 	// The training images from which and up to which the last layer is solved. Each worker has to compute all of them.
 	LeastSolved, MostSolved = 200, 3000 // See docs/defaults.md.

@@ -24,9 +24,10 @@ student:
   freeze_norms: true # keep the pretrained batch norm statistics
   zero_classifier: true # the new last layer starts at zero, which spares the pretrained features
   solve: 3000 # images, at most, to which the last layer is fitted again in the end, at their full size
+  half_every: 4 # one step in so many sees half the size, which trains the quick student
 batch: 32 # images per step
 lanes: 2 # parts of each batch, which workers and threads compute in parallel
-epochs: 100 # passes over the images: about 13 min at 0.21 s per step
+epochs: 100 # passes over the images: about 11 min at 0.18 s per step
 views:
   student:
     crop:
