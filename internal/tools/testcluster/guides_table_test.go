@@ -78,7 +78,7 @@ var guides = []guidePage{
 			"84.4 for the 49%", "... for the 0~50%",
 			"90.1% right  108.7 MB", "80~100% right 27~28 MB",
 		},
-		unrun:  map[string]string{"pupil eval waste": needsQuick},
+		unrun:  map[string]string{"pupil train photos breeds": needsQuick, "pupil eval breeds": needsQuick},
 		leaves: "cars/best/cascade.json cars/best/teacher cars/student cars-2/best",
 	},
 	{
