@@ -147,7 +147,7 @@ func (f finished) checkBest(known int) error {
 	switch {
 	case best == "" || best == job.BestStudent:
 		return nil
-	case best == job.BestInt8 && (choosing == 0 || !f.traits().Solvable || !f.traits().ByClass || len(s.classes) < 2 || f.spec.Student.Integer > 0 || f.spec.Evaluate.MinRecall != ""):
+	case best == job.BestInt8 && (choosing == 0 || !f.traits().Solvable || len(s.classes) < 2 || f.spec.Student.Integer > 0 || f.spec.Evaluate.MinRecall != ""):
 		why = "it takes a student for classes, held-out images, and neither --integer nor --min-recall; any model takes --int8 when it is used"
 	case best == job.BestInt8 || job.OfStudent(best) && f.spec.Evaluate.QuickStudent:
 		return nil
@@ -186,7 +186,7 @@ func (f finished) checkAccuracy(known int) error {
 	}
 	switch most, _ := verdict.Interval(1, max(1, held), 1); {
 	case wanted == 0:
-	case !f.traits().ByClass || len(f.split.classes) < 2:
+	case !f.traits().Solvable || len(f.split.classes) < 2:
 		return refuse("only a student for classes has an accuracy to choose by")
 	case held < cascade.LeastImages:
 		return refuse("it takes %d held-out images with labels, and there are %d; %s", cascade.LeastImages, held, more)

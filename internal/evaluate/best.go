@@ -122,14 +122,14 @@ func (c *contest) offer(ctx context.Context, r *Report, taught bool, obstacle st
 		}
 		c.choice.Chosen, c.choice.Reason = c.options.Choose()
 	}
+	if c.job.Spec.Evaluate.Best != job.BestCascade { // One that never asks its teacher is only a larger student.
+		c.choice.Models = slices.DeleteFunc(c.choice.Models, func(o wire.Offer) bool { return o.Model == job.BestCascade && o.TeacherShare == 0 })
+	}
 	if c.plain == nil {
 		return nil
 	}
 	if err := c.offerForms(ctx); err != nil {
 		return fmt.Errorf("measure the student's faster forms: %w", err)
-	}
-	if both := c.choice.Offer(job.BestCascade); both != nil && both.TeacherShare == 0 && c.job.Spec.Evaluate.Best != job.BestCascade {
-		c.choice.Models = slices.DeleteFunc(c.choice.Models, func(o wire.Offer) bool { return o.Model == job.BestCascade })
 	}
 	if c.choice.Chosen != job.BestStudent {
 		return nil

@@ -118,8 +118,11 @@ func (c *contest) offerForms(ctx context.Context) error {
 	c.scoreStudent()
 	offers := []wire.Offer{c.offerForm(job.BestInt8, usual, inInt8, integer)}
 	if q := c.quick; q != nil {
-		offers = slices.Insert(offers, 0, c.offerForm(job.BestQuicker, q.at(c.quickerThreshold(float)), q.scoring, float))
-		if c.quickens() || c.job.Spec.Evaluate.Best == job.BestQuick {
+		best, threshold := c.job.Spec.Evaluate.Best, c.quickerThreshold(float)
+		if threshold < q.threshold() || !c.quickens() || best == job.BestQuicker { // Otherwise it is the quick student over again.
+			offers = slices.Insert(offers, 0, c.offerForm(job.BestQuicker, q.at(threshold), q.scoring, float))
+		}
+		if c.quickens() || best == job.BestQuick {
 			offers = append(offers, c.offerForm(job.BestQuick, q.measured, q.scoring, float))
 		}
 		c.stageCascade(float)
@@ -153,7 +156,9 @@ func (c *contest) offerForm(name string, p *model.Predictor, s sighting, t stage
 	if q := p.Classifier.Quick(); q != nil {
 		o.Milliseconds, o.Worst, o.StudentShare, c.thresholds[name] = t.half+passed*t.full, t.half+t.full, passed, q.Threshold
 	}
-	c.charge(&o, answers)
+	if c.charge(&o, answers); slices.Contains(c.scoring.full.Labels, -1) {
+		o.Accuracy, o.MeanRecall = nil, nil
+	}
 	return o
 }
 

@@ -24,8 +24,9 @@ const halfEvery = 4
 // An update trains it if the old job did, since the student would else forget that size.
 func (r *Recipe) halves(epochs float64) bool {
 	w, p := r.request, r.request.Pictures
-	unwanted := w.Best.Model == job.BestStudent || w.Overrides.Sets("student.half_every", "student.integer", "student.architecture", "evaluate.quick_student", "loss")
-	if unwanted || !r.quickens() || p.Matters.Any(matters.Edges) || w.learnsPatches(r.rung) || r.rung.trained()%2 != 0 {
+	overridden := w.Overrides.Sets("student.half_every", "student.size", "student.integer", "student.architecture", "evaluate.quick_student", "loss")
+	if overridden || w.Best.Model == job.BestStudent || !r.quickens() || p.Matters.Any(matters.Edges) ||
+		w.learnsPatches(r.rung) || r.rung.trained()%2 != 0 {
 		return false
 	} else if w.Previous != nil {
 		return w.Previous.Job != nil && w.Previous.Job.Student.HalfEvery > 0

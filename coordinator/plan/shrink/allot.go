@@ -100,7 +100,7 @@ func (s *Survey) cost(p plan, ops []int) (multiplyAdds, time int64) {
 // filter counts the weights that each output channel of a layer has.
 func (s *Survey) filter(p plan, o *graph.Op) int {
 	n := o.Weight.Len / s.net.Values[o.Out].C
-	if o.Dense() {
+	if o.MixesChannels() {
 		return n / s.net.Values[o.In[0]].C * s.shape(p, o.In[0]).C
 	}
 	return n

@@ -43,7 +43,7 @@ func (s *Survey) narrow(p plan) *graph.Graph {
 		outputs, _ := s.channels(p, o.Out)
 		weights, shape := asMatrix(o.Weight.Data, out.C), slices.Clone(o.Weight.Shape)
 		rows := subset.All(weights.rows)
-		if shape[0] = len(outputs); o.Dense() {
+		if shape[0] = len(outputs); o.MixesChannels() {
 			shape[1] = len(inputs)
 			rows = rows[:weights.rows/in.C*len(inputs)]
 			for j := range rows {
@@ -80,7 +80,7 @@ func (s *Survey) compensate(ctx context.Context, g *graph.Graph, p plan) error {
 	a := s.algebra()
 	for i, o := range s.net.Ops {
 		kept, cut := s.channels(p, o.In[0])
-		if !o.Dense() || cut == nil || p.dropped[i] || ctx.Err() != nil {
+		if !o.MixesChannels() || cut == nil || p.dropped[i] || ctx.Err() != nil {
 			continue
 		}
 		m := s.moments[o.In[0]]

@@ -85,8 +85,8 @@ func (r *refitting) layers(b block) (list []*layer) {
 	g, uses := r.student, r.student.Uses(r.outputs)
 	for at, i := range b.ops {
 		o := g.Ops[i]
-		r.changed = r.changed || r.plan.dropped[i] || o.Dense() && g.Values[o.In[0]] != r.net.Values[o.In[0]]
-		if !r.changed || !o.Dense() || r.plan.dropped[i] {
+		r.changed = r.changed || r.plan.dropped[i] || o.MixesChannels() && g.Values[o.In[0]] != r.net.Values[o.In[0]]
+		if !r.changed || !o.MixesChannels() || r.plan.dropped[i] {
 			continue
 		}
 		out := g.Values[o.Out]

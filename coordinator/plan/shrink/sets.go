@@ -62,7 +62,7 @@ func (s *Survey) tie() ties {
 	for _, o := range g.Ops {
 		first, last := o.In[0], o.In[len(o.In)-1]
 		switch {
-		case o.Dense():
+		case o.MixesChannels():
 		case o.Type == graph.Concat:
 			t.sources[o.Out] = nil
 			for _, v := range o.In {
@@ -145,7 +145,7 @@ func (s *Survey) candidates(t ties) []*channelSet {
 				if set.ops == nil || set.ops[len(set.ops)-1] != i {
 					set.ops = append(set.ops, i)
 				}
-				if v != o.Out && o.Dense() {
+				if v != o.Out && o.MixesChannels() {
 					set.readers = append(set.readers, reader{i, end - channels})
 				} else if o.Type == graph.Grouped {
 					set.unit = commonMultiple(set.unit, o.Weight.Shape[1])

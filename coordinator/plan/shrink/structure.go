@@ -55,7 +55,7 @@ func (s *Survey) findBlocks() {
 		if uses[o.Out] == 0 {
 			continue
 		}
-		if b.ops != nil && pending == uses[b.to] && (o.Dense() || pending > 1) {
+		if b.ops != nil && pending == uses[b.to] && (o.MixesChannels() || pending > 1) {
 			s.blocks, b = append(s.blocks, b), block{from: b.to}
 		}
 		b.ops, b.to = append(b.ops, i), o.Out

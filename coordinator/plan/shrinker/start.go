@@ -80,9 +80,9 @@ func (s *Start) Widths(share float64) (arch.Widths, error) {
 	}
 	var channels []int
 	for _, o := range s.whole.Ops {
-		if o.Dense() && cut.Maker(o.Out).Dense() {
+		if o.MixesChannels() && cut.Maker(o.Out).MixesChannels() {
 			channels = append(channels, cut.Values[o.Out].C)
-		} else if o.Dense() {
+		} else if o.MixesChannels() {
 			channels = append(channels, 0)
 		}
 	}

@@ -218,14 +218,15 @@ func TestQuickThresholdHolds(t *testing.T) {
 func TestQuickThresholdSeesABlindSpot(t *testing.T) {
 	held, learned := glances(1, 100, 2, 0, 0.3), glances(2, 1000, 2, 0, 0.3)
 	defect := cascade.Glance{Student: []float32{4, 0}, Quick: []float32{0, 4}}
-	if usual := cascade.QuickThreshold(held, learned); usual > 2 {
-		t.Errorf("without the defect, the threshold is %v", usual)
+	usual := cascade.QuickThreshold(held, learned)
+	if passed, _, _ := changes(held, usual); math.Abs(passed-0.2) > 1e-9 {
+		t.Errorf("without the defect, the threshold %v passes on %v, and not the least share", usual, passed)
 	}
 	if got := cascade.QuickThreshold(held, append(learned, defect)); got <= 4 {
 		t.Errorf("the threshold %v lets the defect pass", got)
 	}
 	defect.Novel = true
-	if got := cascade.QuickThreshold(held, append(learned, defect)); got > 2 {
+	if got := cascade.QuickThreshold(held, append(learned, defect)); got != usual {
 		t.Errorf("a novel image goes to the student anyway, but has raised the threshold to %v", got)
 	}
 }

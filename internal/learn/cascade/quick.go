@@ -63,14 +63,18 @@ func rival(logits []float32, class int) int {
 // of another answer is therefore taken as the share of all drops that exceed its gap. The drops are first enlarged by two standard errors of their scale.
 // The learned images are too easy for that, but they show where the quick student is blind to a class that is too rare to be held out.
 func QuickThreshold(held, learned []Glance) float64 {
-	const covered = 0.9 // of the drops' sizes, so that the threshold still holds where a prior has moved the boundaries
-	var drops, sizes []float64
+	const (
+		covered = 0.9 // of the drops' sizes, so that the threshold still holds where a prior has moved the boundaries
+		passed  = 0.2 // of the held-out images at least, which costs little time and leaves room for later images that are harder
+	)
+	var drops, sizes, gaps []float64
 	for _, g := range held {
 		drop := g.drop() * (1 + 2/math.Sqrt(float64(len(held))))
-		drops, sizes = append(drops, drop), append(sizes, math.Abs(drop))
+		drops, sizes, gaps = append(drops, drop), append(sizes, math.Abs(drop)), append(gaps, Gap(g.Quick))
 	}
 	slices.Sort(drops)
 	slices.Sort(sizes)
+	slices.Sort(gaps)
 	expected := func(g Glance) (class int, chance float64) {
 		return rival(g.Quick, vector.Argmax(g.Quick)), 1 - float64(sort.SearchFloat64s(drops, Gap(g.Quick)))/float64(len(drops))
 	}
@@ -80,7 +84,7 @@ func QuickThreshold(held, learned []Glance) float64 {
 		}
 		return class, chance
 	}
-	return max(sizes[int(covered*float64(len(sizes)))], firstUnsafe(held, expected), firstUnsafe(learned, observed))
+	return max(sizes[int(covered*float64(len(sizes)))], Gaps(gaps).Threshold(passed), firstUnsafe(held, expected), firstUnsafe(learned, observed))
 }
 
 // firstUnsafe lets the quick student answer ever less certain images, and returns a threshold just above the gap at which too many answers would change, of

@@ -5,18 +5,18 @@ import (
 	"slices"
 )
 
-// Dense reports whether each of an operation's output channels depends on all input channels by weights.
-func (o Op) Dense() bool { return o.Type == Conv || o.Type == Linear }
+// MixesChannels reports whether each of an operation's output channels depends on all input channels by weights.
+func (o Op) MixesChannels() bool { return o.Type == Conv || o.Type == Linear }
 
-// Narrowed returns an unbound graph with fewer channels. widths has those of its Dense layers in their order, as far as it reaches, and never changes the
-// logits. A width of 0 drops the residual branch that the layer is in. All tensors keep their names.
+// Narrowed returns an unbound graph with fewer channels. widths has those of its layers that mix them, in their order and as far as it reaches.
+// It never changes the logits. A width of 0 drops the residual branch that the layer is in. All tensors keep their names.
 func (g *Graph) Narrowed(widths []int) (*Graph, error) {
 	const dropped = -1
 	b := &Builder{Graph: &Graph{Name: g.Name, Input: g.Input, Values: []Shape{g.Values[0]}, Outputs: map[Output]int{}}}
 	moved := make([]int, len(g.Values))
 	for _, o := range g.Ops {
 		shape, out := g.Values[o.Out], &moved[o.Out]
-		if o.In = slices.Clone(o.In); o.Dense() && len(widths) > 0 && o.Out != g.Value(Logits) {
+		if o.In = slices.Clone(o.In); o.MixesChannels() && len(widths) > 0 && o.Out != g.Value(Logits) {
 			if widths[0] < 0 || widths[0] > shape.C {
 				return nil, fmt.Errorf("%s cannot have %d channels; it has at most %d", o.Name, widths[0], shape.C)
 			}
@@ -35,7 +35,7 @@ func (g *Graph) Narrowed(widths []int) (*Graph, error) {
 		first, last := b.Values[o.In[0]].C, b.Values[o.In[len(o.In)-1]].C
 		if first != last || o.Type == Shortcut && first > shape.C {
 			return nil, fmt.Errorf("the channels do not fit together in %s", o.Name)
-		} else if !o.Dense() && o.Type != Shortcut {
+		} else if !o.MixesChannels() && o.Type != Shortcut {
 			shape.C = first
 		}
 		b.reshape(&o, first, shape.C)
@@ -58,7 +58,7 @@ func (b *Builder) reshape(o *Op, inputs, outputs int) {
 			return nil
 		}
 		shape := slices.Clone(p.Shape)
-		if shape[0] = outputs; len(shape) > 1 && o.Dense() {
+		if shape[0] = outputs; len(shape) > 1 && o.MixesChannels() {
 			shape[1] = inputs
 		}
 		return add(list, p.Name, p.Kind, p.Init, shape...)

@@ -19,6 +19,9 @@ func (r *Report) Print(w io.Writer) error {
 	}
 	c := r.Config
 	design := fmt.Sprint("width ", c.Width)
+	if c.Widths != "" {
+		design = "cut from " + design
+	}
 	if t := c.Transformer; t.Depth > 0 {
 		design = fmt.Sprintf("%s of width %d with %s, patches of %d pixels", plural.Count(t.Depth, "block"), t.Width, plural.Count(t.Heads, "head"), t.Patch)
 	}

@@ -19,7 +19,7 @@ func TestOwnWidthsChangeNothing(t *testing.T) {
 		}
 		var channels []int
 		for _, o := range whole.Ops {
-			if o.Dense() {
+			if o.MixesChannels() {
 				channels = append(channels, whole.Values[o.Out].C)
 			}
 		}

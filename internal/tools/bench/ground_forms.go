@@ -36,7 +36,7 @@ var pupilForms = []string{job.BestStudent, runForm, job.BestInt8, job.BestQuicke
 
 // measureForms scores the models of a finished run on a situation's test images, and times them in turns with the peer.
 func (g *ground) measureForms(ctx context.Context, r runSituation, run string) (map[string]form, error) {
-	const rounds, timed = 5, 200         // images
+	const rounds, timed = 8, 120         // images
 	ctx, stop := context.WithCancel(ctx) // which ends the peer, and closes the models
 	defer stop()
 	test, err := g.folder(r.Test)
@@ -49,9 +49,9 @@ func (g *ground) measureForms(ctx context.Context, r runSituation, run string) (
 	if ways[inPyTorch], err = g.inOpenVINO(ctx, r.PyTorch.Size, len(classes), files[0]); err != nil {
 		return nil, err
 	}
-	for _, name := range pupilForms {
+	for _, name := range slices.Backward(pupilForms) { // Writing a model also renews the run's own quick student.
 		var scored attempt
-		folder, err := writeForm(ctx, run, name)
+		folder, err := g.writeForm(ctx, run, name)
 		if err == nil {
 			err = r.score(ctx, &scored, training{}, folder, test)
 		}
@@ -84,7 +84,7 @@ func (g *ground) measureForms(ctx context.Context, r runSituation, run string) (
 }
 
 // writeForm returns the folder of one of a run's models. The run is left without a best one, which would take its place.
-func writeForm(ctx context.Context, run, name string) (string, error) {
+func (g *ground) writeForm(ctx context.Context, run, name string) (string, error) {
 	switch name {
 	case runForm:
 		return run, nil
@@ -92,6 +92,7 @@ func writeForm(ctx context.Context, run, name string) (string, error) {
 		return filepath.Join(run, wire.StudentFolder), nil
 	}
 	folder, cmd := run+"-"+name, exec.CommandContext(ctx, "bin/worker", "eval", run, "--best="+name)
+	cmd.Env = append(os.Environ(), g.sharedCache())
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("%s: %w\n%s", cmd, err, out)
 	}

@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"pupil/coordinator/plan"
-	"pupil/internal/cli/config"
 	"pupil/internal/evaluate"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
@@ -177,14 +176,14 @@ func TestMinAccuracy(t *testing.T) {
 		program, args, says string
 		code                int
 	}{
-		{programs.Coordinator, "train few/train run --min-accuracy 90", "a share below 1", config.ExitUsage},
-		{programs.Coordinator, "train few/train run --min-accuracy 0.9 --site few/test", "cannot be combined with --site", config.ExitUsage},
-		{programs.Coordinator, "train few/train none --min-accuracy 0.9 --hold-out 0" + hasty("none"), "takes 20 held-out images", config.ExitUsage},
-		{programs.Coordinator, "train few/train run --min-accuracy 0.999" + hasty(fashionTeacher()), "cannot show --min-accuracy 0.999(?s:.*)run/best is the", config.ExitShort},
-		{programs.Worker, "predict run few/test/1", "few/test/1/", config.ExitDone},
-		{programs.Worker, "eval run --best --min-accuracy 0.5 --max-mb 0.1", "It misses --min-accuracy 0.5", config.ExitShort},
-		{programs.Worker, "eval run --best --min-accuracy 0.5", "run/best is the cascade: it is the fastest", config.ExitDone},
-		{programs.Coordinator, "update run few/test --set steps=10", "too few to show --min-accuracy 0.999", config.ExitShort},
+		{programs.Coordinator, "train few/train run --min-accuracy 90", "a share below 1", 2},
+		{programs.Coordinator, "train few/train run --min-accuracy 0.9 --site few/test", "cannot be combined with --site", 2},
+		{programs.Coordinator, "train few/train none --min-accuracy 0.9 --hold-out 0" + hasty("none"), "takes 20 held-out images", 2},
+		{programs.Coordinator, "train few/train run --min-accuracy 0.999" + hasty(fashionTeacher()), "cannot show --min-accuracy 0.999(?s:.*)run/best is the", 5},
+		{programs.Worker, "predict run few/test/1", "few/test/1/", 0},
+		{programs.Worker, "eval run --best --min-accuracy 0.5 --max-mb 0.1", "It misses --min-accuracy 0.5", 5},
+		{programs.Worker, "eval run --best --min-accuracy 0.5", "run/best is the cascade: it is the fastest", 0},
+		{programs.Coordinator, "update run few/test --set steps=10", "too few to show --min-accuracy 0.999", 5},
 	} {
 		cmd := exec.CommandContext(t.Context(), c.program, strings.Fields(c.args)...)
 		cmd.Dir = folder

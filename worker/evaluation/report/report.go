@@ -103,6 +103,9 @@ func (r *Report) lines() []line {
 		if blocks := n.Config.Transformer.Depth; blocks > 0 {
 			return fmt.Sprintf("%s, %d blocks", n.Config.Architecture, blocks)
 		}
+		if n.Config.Widths != "" {
+			return n.Config.Architecture + ", cut"
+		}
 		return fmt.Sprintf("%s, width %g", n.Config.Architecture, n.Config.Width)
 	})
 	add("input", func(n Network) string {
