@@ -49,9 +49,7 @@ func (t *quickTrial) passed(threshold float64) float64 {
 }
 
 // saves reports whether the quick student saves a fifth of the student's time at a threshold.
-func (t *quickTrial) saves(threshold float64) bool {
-	return t.passed(threshold) <= cascade.MostPassed(t.measured.Model.Config.Size)
-}
+func (t *quickTrial) saves(threshold float64) bool { return t.passed(threshold) <= cascade.MostPassed }
 
 // answers returns the classes that a predictor gives the images, and the share of them that its student has to answer.
 func (s sighting) answers(p *model.Predictor) (classes []int, passed float64) {

@@ -110,7 +110,7 @@ func TestRunKeepsQuickStudent(t *testing.T) {
 	run := clothRun(t, false)
 	r, quick := conclude(t, run, "", 1)
 	o := r.Choice.Offer(job.BestQuick)
-	if !quick || o == nil || r.Choice.Folder != run.Place || *o.AsStudent != 1 || *o.Accuracy != 1 || o.StudentShare > cascade.MostPassed(cascade.LeastQuickSize) {
+	if !quick || o == nil || r.Choice.Folder != run.Place || *o.AsStudent != 1 || *o.Accuracy != 1 || o.StudentShare > cascade.MostPassed {
 		t.Fatalf("quick %v, in %+v", quick, r.Choice)
 	}
 	first := testfile.Read(t, filepath.Join(run.Place, cascade.QuickFile))

@@ -208,7 +208,7 @@ func TestQuickThresholdHolds(t *testing.T) {
 				missed++
 			}
 		}
-		if missed > draws/10 || meanPassed > cascade.MostPassed(224) {
+		if missed > draws/10 || meanPassed > cascade.MostPassed {
 			t.Errorf("%+v: %d of %d thresholds change too many answers, and they pass on %.2f", c, missed, draws, meanPassed)
 		}
 	}

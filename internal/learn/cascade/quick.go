@@ -23,14 +23,10 @@ const (
 
 	// LeastQuickSize is the smallest input of a student that has a quick one. Below it, decoding an image takes about as long as the network.
 	LeastQuickSize = 160
-)
 
-// MostPassed returns the largest share of the images that the quick student of a student with some size may pass on, so that it still saves a fifth of the time.
-func MostPassed(size int) float64 {
-	const fixed = 6000 // pixels, which take as long as the work that does not shrink with the input
-	pixels := float64(size * size)
-	return 0.8 - (fixed+pixels/4)/(fixed+pixels)
-}
+	// MostPassed is the largest share of the images that a quick student may pass on. It takes up to two fifths of the student's time, so it then saves a fifth.
+	MostPassed = 0.4
+)
 
 // The shares of new images that may get another answer than the student's.
 const (

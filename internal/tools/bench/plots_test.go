@@ -80,14 +80,14 @@ func (all results) plotCosts(t *testing.T, dataset string) []byte {
 // plotForms draws the mean score of each model of the attempts from withForms against its mean time.
 func (all attempts) plotForms(t *testing.T) []byte {
 	peer := all.meanForm(inPyTorch)
-	low := math.Round(peer.Score) - 3
+	low := math.Round(peer.Score) - 2
 	c := newChart(t, "The mean score on whole sets against the time from a file to its answer", "milliseconds per image, on one core", []float64{2, 3, 4, 5, 6, 7, 8}, 9, low, low+5)
 	labels := map[string]string{inPyTorch: "PyTorch's fine-tune in OpenVINO", runForm: "default", job.BestStudent: "student alone"}
 	for _, name := range append([]string{inPyTorch}, pupilForms...) {
 		f, colour, below := all.meanForm(name), "#2f81f7", 20.0
 		if name == inPyTorch {
 			colour = "#b58900"
-		} else if name == job.BestInt8 { // It lies next to the default.
+		} else if name == job.BestInt8 || name == job.BestQuicker { // These lie next to the default and the peer.
 			below = -11
 		}
 		x, y := c.x(f.MS), c.y(result{Score: fmt.Sprint(f.Score)})
