@@ -59,7 +59,8 @@ func (c Config) withinLimits(s *survey, classes int) ([]candidate, error) {
 	} else if c.Start == None {
 		return nil, usage.Errorf("--max-ms and --max-mb choose among pretrained networks; remove either them or --start-from none")
 	}
-	return limits{c.MaxMilliseconds, c.MaxMegabytes, dryrun.Student.Milliseconds}.shortlist(c.candidates(s.given.model, s.start, classes, s.traits().Solvable && !c.Faces && !c.Integer))
+	cuts := s.traits().Solvable && classes > 1 && !c.Faces && !c.Integer // Only such cuts have been measured.
+	return limits{c.MaxMilliseconds, c.MaxMegabytes, dryrun.Student.Milliseconds}.shortlist(c.candidates(s.given.model, s.start, classes, cuts))
 }
 
 // candidates lists the networks that the flags leave open, the most accurate first, each at its smallest input size. A job that may cut a stock student
