@@ -1,9 +1,10 @@
 package job
 
 import (
-	"pupil/internal/net/arch"
 	"slices"
 	"strings"
+
+	"pupil/internal/net/arch"
 )
 
 // Spec is a whole job. Types, units, defaults and bounds of every key are in [Fields], and from there in docs/job.md;

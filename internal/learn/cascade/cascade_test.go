@@ -261,8 +261,12 @@ func TestReaching(t *testing.T) {
 		want         string
 		reached      bool
 	}{
-		{0.9, 0, cascade.Quicker, true}, {0.95, 0, cascade.Quick, true}, {0.96, 0, cascade.Teacher, true},
-		{0.99, 0, cascade.Teacher, false}, {0.96, 20, cascade.Student, false}, {0.9, 1, "", false},
+		{0.9, 0, cascade.Quicker, true},
+		{0.95, 0, cascade.Quick, true},
+		{0.96, 0, cascade.Teacher, true},
+		{0.99, 0, cascade.Teacher, false},
+		{0.96, 20, cascade.Student, false},
+		{0.9, 1, "", false},
 	} {
 		if got, reached := (cascade.Options{Limit: cascade.Cost{Milliseconds: c.limit}}).Reaching(all, c.score); got != c.want || reached != c.reached {
 			t.Errorf("%+v: %q, %v", c, got, reached)
