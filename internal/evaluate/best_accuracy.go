@@ -1,7 +1,6 @@
 package evaluate
 
 import (
-	"cmp"
 	"slices"
 
 	"pupil/internal/base/usage"
@@ -46,7 +45,7 @@ func (c *contest) candidates(names ...string) (all []cascade.Candidate) {
 		if o == nil {
 			continue
 		}
-		next := cascade.Candidate{Model: name, Score: c.studentScore, Cost: cascade.Cost{Milliseconds: o.Milliseconds, Megabytes: o.Megabytes}}
+		next := cascade.Candidate{Model: name, Score: c.studentScore, Milliseconds: o.Milliseconds, Megabytes: o.Megabytes}
 		if own, student := figure(o), figure(c.choice.Offer(job.BestStudent)); own != nil && student != nil {
 			next.Score += *own - *student
 		} else if name != job.BestStudent {
@@ -63,20 +62,17 @@ func (c *contest) candidates(names ...string) (all []cascade.Candidate) {
 // byAccuracy are the student and its faster forms, in the order of the accuracy to expect.
 var byAccuracy = []string{job.BestStudent, job.BestQuick, job.BestInt8, job.BestQuicker}
 
-// meetGoal chooses the fastest model that has the accuracy, unless the job names one, and notes whether the chosen one misses it.
+// meetGoal chooses the fastest model that has the accuracy, unless the job names one or none is within the limits. It notes whether the chosen one misses it.
 func (c *contest) meetGoal() {
-	goal, names := c.choice.Goal, slices.Concat(byAccuracy, []string{job.BestCascade, job.BestTeacher})
-	if best := c.job.Spec.Evaluate.Best; best != job.BestAuto {
-		goal.Missed = c.candidates(best)[0].Score < goal.Needed
-		return
+	goal, all := c.choice.Goal, c.candidates(slices.Concat(byAccuracy, []string{job.BestCascade, job.BestTeacher})...)
+	switch chosen, reached := c.options.Reaching(all, goal.Needed); {
+	case c.job.Spec.Evaluate.Best != job.BestAuto || chosen == "":
+	case reached:
+		c.choice.Chosen, c.choice.Reason = chosen, "it is the fastest model that should have the accuracy that was asked for"
+	case c.options.Limit != cascade.Cost{}:
+		c.choice.Chosen, c.choice.Reason = chosen, "it is the most accurate model within the limits"
+	default:
+		c.choice.Chosen, c.choice.Reason = chosen, "it is the most accurate model"
 	}
-	chosen, reached := c.options.Reaching(c.candidates(names...), goal.Needed)
-	if reached {
-		c.choice.Reason = "it is the fastest model that should have the accuracy that was asked for"
-	} else if chosen != "" && c.options.Limit != (cascade.Cost{}) {
-		c.choice.Reason = "it is the most accurate model within the limits"
-	} else if chosen != "" {
-		c.choice.Reason = "it is the most accurate model"
-	}
-	c.choice.Chosen, goal.Missed = cmp.Or(chosen, c.choice.Chosen), !reached
+	goal.Missed = !slices.ContainsFunc(all, func(m cascade.Candidate) bool { return m.Model == c.choice.Chosen && m.Score >= goal.Needed })
 }

@@ -233,10 +233,10 @@ func TestQuickThresholdSeesABlindSpot(t *testing.T) {
 
 // forms are a student and its faster forms.
 var forms = []cascade.Candidate{
-	{Model: cascade.Student, Score: 0.95, Cost: cascade.Cost{Milliseconds: 10, Megabytes: 17}},
-	{Model: cascade.Quick, Score: 0.95, Cost: cascade.Cost{Milliseconds: 6, Megabytes: 17}},
-	{Model: cascade.Int8, Score: 0.94, Cost: cascade.Cost{Milliseconds: 5, Megabytes: 17}},
-	{Model: cascade.Quicker, Score: 0.92, Cost: cascade.Cost{Milliseconds: 4, Megabytes: 17}},
+	{Model: cascade.Student, Score: 0.95, Milliseconds: 10, Megabytes: 17},
+	{Model: cascade.Quick, Score: 0.95, Milliseconds: 6, Megabytes: 17},
+	{Model: cascade.Int8, Score: 0.94, Milliseconds: 5, Megabytes: 17},
+	{Model: cascade.Quicker, Score: 0.92, Milliseconds: 4, Megabytes: 17},
 }
 
 func TestWithoutTeacher(t *testing.T) {
@@ -255,7 +255,7 @@ func TestWithoutTeacher(t *testing.T) {
 }
 
 func TestReaching(t *testing.T) {
-	all := append(slices.Clone(forms), cascade.Candidate{Model: cascade.Teacher, Score: 0.98, Cost: cascade.Cost{Milliseconds: 60, Megabytes: 30}})
+	all := append(slices.Clone(forms), cascade.Candidate{Model: cascade.Teacher, Score: 0.98, Milliseconds: 60, Megabytes: 30})
 	for _, c := range []struct {
 		score, limit float64
 		want         string

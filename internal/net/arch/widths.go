@@ -21,7 +21,7 @@ func (w Widths) narrow(g *graph.Graph) (*graph.Graph, error) {
 	for word := range strings.FieldsSeq(string(w)) {
 		n, err := strconv.Atoi(word)
 		if err != nil {
-			return nil, fmt.Errorf("widths has %.20q, but must be whole numbers with spaces between them", word)
+			return nil, fmt.Errorf("widths has %.20q, but must be integers with spaces between them", word)
 		}
 		channels = append(channels, n)
 	}

@@ -46,7 +46,7 @@ func TestCutWidths(t *testing.T) {
 		t.Errorf("the first filters have the outputs and inputs %v, want %v", shapes, want)
 	}
 	for widths, want := range map[arch.Widths]string{
-		"8 x": "whole numbers", "17": "at most 16", "-1": "cannot have -1", "8 4 12": "do not fit together", "0": "in no residual branch",
+		"8 x": "integers", "17": "at most 16", "-1": "cannot have -1", "8 4 12": "do not fit together", "0": "in no residual branch",
 	} {
 		c.Widths = widths
 		if _, err := arch.New(c); err == nil || !strings.Contains(err.Error(), want) {

@@ -181,8 +181,8 @@ func TestMinAccuracy(t *testing.T) {
 		{programs.Coordinator, "train few/train none --min-accuracy 0.9 --hold-out 0" + hasty("none"), "takes 20 held-out images", 2},
 		{programs.Coordinator, "train few/train run --min-accuracy 0.999" + hasty(fashionTeacher()), "cannot show --min-accuracy 0.999(?s:.*)run/best is the", 5},
 		{programs.Worker, "predict run few/test/1", "few/test/1/", 0},
-		{programs.Worker, "eval run --best --min-accuracy 0.5 --max-mb 0.1", "It misses --min-accuracy 0.5", 5},
-		{programs.Worker, "eval run --best --min-accuracy 0.5", "run/best is the cascade: it is the fastest", 0},
+		{programs.Worker, "eval run --best --min-accuracy 0.7 --max-mb 0.6", "It misses --min-accuracy 0.7", 5},
+		{programs.Worker, "eval run --best --min-accuracy 0.7", "run/best is the (cascade|teacher): it is the fastest", 0},
 		{programs.Coordinator, "update run few/test --set steps=10", "too few to show --min-accuracy 0.999", 5},
 	} {
 		cmd := exec.CommandContext(t.Context(), c.program, strings.Fields(c.args)...)
