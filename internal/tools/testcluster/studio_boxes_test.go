@@ -65,12 +65,12 @@ func ap50(t testing.TB, student, folder string) float64 {
 	return percent / 100
 }
 
-// boxesStudio opens a new project with some choices and the real OWL-ViT and DINOv2, and brings a folder of images.
+// boxesStudio opens a new project with some choices and the real OWL-ViT, SigLIP and DINOv2, and brings a folder of images.
 func boxesStudio(t testing.TB, choices map[string]any, images string, classes []string, truth map[string][]target.Box) (project string, page *studioBrowser) {
 	t.Helper()
 	project = filepath.Join(t.TempDir(), "my boxes")
 	makeProject(t, project, choices)
-	download(t, stock.OWLViT, stock.DINOv2)
+	download(t, stock.OWLViT, stock.SigLIP, stock.DINOv2)
 	_, url := startStudioIn(t, withHub, project)
 	page = startBrowser(t)
 	page.step(map[string]any{"step": "begin", "url": url, "pictures": images, "classes": classes, "truth": truth}, new(any))
