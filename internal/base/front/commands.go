@@ -113,6 +113,7 @@ images that neither has learned; the exit code is 4 if it is clearly worse.`,
 			{"json", "print the results as JSON"},
 			{"best", "choose the best model now, as pupil train --best does"},
 			{"max-ms N", "with --best, the most milliseconds for an image"},
+			{"min-accuracy 0.9", "with --best, the fastest model that is so accurate"},
 		},
 	},
 	{

@@ -37,7 +37,9 @@ func TestGuides(t *testing.T) {
 			r.run(t, page.setup)
 			for _, s := range stepsOf(page.text(t)) {
 				s.sample = strings.NewReplacer(page.figures...).Replace(s.sample)
-				if err := s.check(r.follow(t, page, s)); err != nil {
+				if page.skips(s) {
+					r.checkFlags(t, s.commands)
+				} else if err := s.check(r.follow(t, page, s)); err != nil {
 					t.Error(err)
 				}
 			}
@@ -85,14 +87,18 @@ var usualChanges = []string{
 	`^(?:pupil train|coordinator init)(?: --minutes 10)? \S+ (\S+)`, "rm -rf $1\n$0", // A page's examples may use one name for several runs.
 }
 
-// follow runs a step of a page, and returns its output.
-func (r *reader) follow(t *testing.T, page guidePage, s step) string {
-	for start := range page.unrun {
+// skips reports whether a step is among the unrun ones.
+func (p guidePage) skips(s step) bool {
+	for start := range p.unrun {
 		if strings.HasPrefix(s.commands, start) {
-			r.checkFlags(t, s.commands)
-			return ""
+			return true
 		}
 	}
+	return false
+}
+
+// follow runs a step of a page, and returns its output.
+func (r *reader) follow(t *testing.T, page guidePage, s step) string {
 	commands := changedBy(page.changes, s.commands)
 	for name, m := range sharedModels {
 		if commands == m.command+"\n" {
