@@ -7,7 +7,7 @@ func (d *frozenDepthwise) tiled() bool {
 	if chosen == generic || d.R != d.S || d.Stride > 2 || d.outCols < 4 || d.shift == nil {
 		return false
 	}
-	return d.R == 3 && d.Pad+d.PadEnd <= 1 || d.R == 5 && d.Pad == 2 && d.PadEnd == 0 && d.outCols != 5 // a second tile may not begin in the padding
+	return d.R == 3 && d.Pad+d.PadEnd <= 1 || d.R == 5 && d.Pad == 2 && d.PadEnd == 0
 }
 
 // tiles computes a row y from a span of the rows of x, a few neighbouring pixels at a time: each input is loaded once for all of them, memory is
@@ -19,6 +19,8 @@ func (d *frozenDepthwise) tiles(in, tap, taps int, x, y []float32) {
 	}
 	if d.outCols%7 == 0 || d.outCols > 16 {
 		pixels = 7
+	} else if d.outCols == 5 && d.S == 5 && d.Stride == 1 { // A second tile would begin in the padding.
+		pixels = 5
 	}
 	span := (pixels-1)*d.Stride + d.S
 	for j := 0; j < d.outCols; {

@@ -175,6 +175,15 @@ func resampleRow(out []float32, src []uint8, first, weights []int32, taps int) {
 	resampleRowSIMD(out, src, first, weights, taps)
 }
 
+func halveRows(out, upper, lower []float32, channels int) {
+	n := 0
+	if chosen != generic && channels == 3 {
+		n = len(out) - 3
+		halveRowsSIMD(out[:n], upper, lower)
+	}
+	halveRowsGeneric(out[n:], upper[2*n:], lower[2*n:], channels)
+}
+
 func inverseDCT(block *[64]int32, dst []uint8, stride int) {
 	if chosen == generic {
 		inverseDCTGeneric(block, dst, stride)

@@ -196,6 +196,10 @@ func resampleRow(out []float32, src []uint8, first, weights []int32, taps int) {
 	resampleRowGeneric(out, src, first, weights, taps)
 }
 
+func halveRows(out, upper, lower []float32, channels int) {
+	halveRowsGeneric(out, upper, lower, channels)
+}
+
 func inverseDCT(block *[64]int32, dst []uint8, stride int) { inverseDCTGeneric(block, dst, stride) }
 
 func doubleChroma(out, near, far []uint8) { doubleChromaGeneric(out, near, far) }

@@ -28034,6 +28034,557 @@ size5_stride2_pixels4_padding2_end:
 	RET
 
 size5_stride2_pixels4_padding2_other:
+	CMPQ size+16(FP), $0x00000005
+	JNE  size5_stride1_pixels5_padding2_other
+	CMPQ stride+24(FP), $0x00000001
+	JNE  size5_stride1_pixels5_padding2_other
+	CMPQ pixels+8(FP), $0x00000005
+	JNE  size5_stride1_pixels5_padding2_other
+	CMPQ padding+32(FP), $0x00000002
+	JNE  size5_stride1_pixels5_padding2_other
+
+size5_stride1_pixels5_padding2_tile:
+	MOVQ x_base+64(FP), AX
+	MOVQ x0+88(FP), CX
+	LEAQ (AX)(CX*4), AX
+	MOVQ w_base+104(FP), CX
+	MOVQ shift_base+128(FP), DX
+	MOVQ y_base+152(FP), BX
+	MOVQ c+56(FP), SI
+	SHLQ $0x02, SI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000008, R8
+	JLT  size5_stride1_pixels5_padding2_tail
+
+size5_stride1_pixels5_padding2_channels:
+	VXORPS Y0, Y0, Y0
+	VXORPS Y1, Y1, Y1
+	VXORPS Y2, Y2, Y2
+	VXORPS Y3, Y3, Y3
+	VXORPS Y4, Y4, Y4
+	XORQ   R9, R9
+
+size5_stride1_pixels5_padding2_all_pieces:
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
+
+size5_stride1_pixels5_padding2_all_piece0_row:
+	VMOVUPS     (R12), Y5
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y6
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y7
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y8
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y9
+	ADDQ        SI, R12
+	VMOVUPS     (R11)(SI*2), Y10
+	VFMADD231PS Y10, Y7, Y0
+	VFMADD231PS Y10, Y6, Y1
+	VFMADD231PS Y10, Y5, Y2
+	VMOVUPS     (R11)(DI*1), Y10
+	VFMADD231PS Y10, Y8, Y0
+	VFMADD231PS Y10, Y7, Y1
+	VFMADD231PS Y10, Y6, Y2
+	VFMADD231PS Y10, Y5, Y3
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Y10
+	VFMADD231PS Y10, Y9, Y0
+	VFMADD231PS Y10, Y8, Y1
+	VFMADD231PS Y10, Y7, Y2
+	VFMADD231PS Y10, Y6, Y3
+	VFMADD231PS Y10, Y5, Y4
+	VMOVUPS     (R13)(SI*1), Y5
+	VFMADD231PS Y5, Y7, Y3
+	VFMADD231PS Y5, Y6, Y4
+	VMOVUPS     (R13)(SI*2), Y5
+	VFMADD231PS Y5, Y7, Y4
+	CMPQ        columns+48(FP), $0x00000007
+	JLE         size5_stride1_pixels5_padding2_all_piece0_next
+	CMPQ        columns+48(FP), $0x00000008
+	JLE         size5_stride1_pixels5_padding2_all_piece0_next
+
+size5_stride1_pixels5_padding2_all_piece0_next:
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
+	JEQ  size5_stride1_pixels5_padding2_all_piece0_end
+	CMPQ R10, rows+40(FP)
+	JLT  size5_stride1_pixels5_padding2_all_piece0_row
+
+size5_stride1_pixels5_padding2_all_piece0_end:
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
+
+size5_stride1_pixels5_padding2_all_piece1_row:
+	ADDQ        SI, R12
+	ADDQ        SI, R12
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y5
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Y6
+	ADDQ        SI, R12
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13)(SI*1), Y7
+	VFMADD231PS Y7, Y6, Y1
+	VFMADD231PS Y7, Y5, Y2
+	VMOVUPS     (R13)(SI*2), Y7
+	VFMADD231PS Y7, Y6, Y2
+	VFMADD231PS Y7, Y5, Y3
+	CMPQ        columns+48(FP), $0x00000007
+	JLE         size5_stride1_pixels5_padding2_all_piece1_next
+	VMOVUPS     (R13)(DI*1), Y7
+	VFMADD231PS Y7, Y6, Y3
+	VFMADD231PS Y7, Y5, Y4
+	CMPQ        columns+48(FP), $0x00000008
+	JLE         size5_stride1_pixels5_padding2_all_piece1_next
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Y5
+	VFMADD231PS Y5, Y6, Y4
+
+size5_stride1_pixels5_padding2_all_piece1_next:
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
+	JEQ  size5_stride1_pixels5_padding2_all_piece1_end
+	CMPQ R10, rows+40(FP)
+	JLT  size5_stride1_pixels5_padding2_all_piece1_row
+
+size5_stride1_pixels5_padding2_all_piece1_end:
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
+	JLT     size5_stride1_pixels5_padding2_all_pieces
+	VMOVUPS (DX), Y5
+	VADDPS  Y5, Y0, Y0
+	VADDPS  Y5, Y1, Y1
+	VADDPS  Y5, Y2, Y2
+	VADDPS  Y5, Y3, Y3
+	VADDPS  Y5, Y4, Y4
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
+	JZ      size5_stride1_pixels5_padding2_all_activated
+	CMPL    R9, $0x00000001
+	JNE     size5_stride1_pixels5_padding2_all_act2
+	VXORPS  Y5, Y5, Y5
+	VMAXPS  Y0, Y5, Y0
+	VMAXPS  Y1, Y5, Y1
+	VMAXPS  Y2, Y5, Y2
+	VMAXPS  Y3, Y5, Y3
+	VMAXPS  Y4, Y5, Y4
+	JMP     size5_stride1_pixels5_padding2_all_activated
+
+size5_stride1_pixels5_padding2_all_act2:
+	CMPL         R9, $0x00000002
+	JNE          size5_stride1_pixels5_padding2_all_act3
+	VXORPS       Y5, Y5, Y5
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMAXPS       Y0, Y5, Y0
+	VMINPS       Y0, Y6, Y0
+	VMAXPS       Y1, Y5, Y1
+	VMINPS       Y1, Y6, Y1
+	VMAXPS       Y2, Y5, Y2
+	VMINPS       Y2, Y6, Y2
+	VMAXPS       Y3, Y5, Y3
+	VMINPS       Y3, Y6, Y3
+	VMAXPS       Y4, Y5, Y4
+	VMINPS       Y4, Y6, Y4
+	JMP          size5_stride1_pixels5_padding2_all_activated
+
+size5_stride1_pixels5_padding2_all_act3:
+	CMPL         R9, $0x00000003
+	JNE          size5_stride1_pixels5_padding2_all_act4
+	VBROADCASTSS constant1<>+0(SB), Y5
+	VADDPS       Y5, Y0, Y5
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y5, Y6, Y5
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y5, Y6, Y5
+	VMULPS       Y5, Y0, Y5
+	VBROADCASTSS constant2<>+0(SB), Y0
+	VMULPS       Y0, Y5, Y0
+	VBROADCASTSS constant1<>+0(SB), Y5
+	VADDPS       Y5, Y1, Y5
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y5, Y6, Y5
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y5, Y6, Y5
+	VMULPS       Y5, Y1, Y5
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y5, Y1
+	VBROADCASTSS constant1<>+0(SB), Y5
+	VADDPS       Y5, Y2, Y5
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y5, Y6, Y5
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y5, Y6, Y5
+	VMULPS       Y5, Y2, Y5
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y5, Y2
+	VBROADCASTSS constant1<>+0(SB), Y5
+	VADDPS       Y5, Y3, Y5
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y5, Y6, Y5
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y5, Y6, Y5
+	VMULPS       Y5, Y3, Y5
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y5, Y3
+	VBROADCASTSS constant1<>+0(SB), Y5
+	VADDPS       Y5, Y4, Y5
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y5, Y6, Y5
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y5, Y6, Y5
+	VMULPS       Y5, Y4, Y5
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y5, Y4
+	JMP          size5_stride1_pixels5_padding2_all_activated
+
+size5_stride1_pixels5_padding2_all_act4:
+	VBROADCASTSS constant1<>+0(SB), Y5
+	VADDPS       Y5, Y0, Y0
+	VXORPS       Y5, Y5, Y5
+	VMAXPS       Y0, Y5, Y0
+	VBROADCASTSS constant0<>+0(SB), Y5
+	VMINPS       Y0, Y5, Y0
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y0, Y0
+	VBROADCASTSS constant1<>+0(SB), Y5
+	VADDPS       Y5, Y1, Y1
+	VXORPS       Y5, Y5, Y5
+	VMAXPS       Y1, Y5, Y1
+	VBROADCASTSS constant0<>+0(SB), Y5
+	VMINPS       Y1, Y5, Y1
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y1, Y1
+	VBROADCASTSS constant1<>+0(SB), Y5
+	VADDPS       Y5, Y2, Y2
+	VXORPS       Y5, Y5, Y5
+	VMAXPS       Y2, Y5, Y2
+	VBROADCASTSS constant0<>+0(SB), Y5
+	VMINPS       Y2, Y5, Y2
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y2, Y2
+	VBROADCASTSS constant1<>+0(SB), Y5
+	VADDPS       Y5, Y3, Y3
+	VXORPS       Y5, Y5, Y5
+	VMAXPS       Y3, Y5, Y3
+	VBROADCASTSS constant0<>+0(SB), Y5
+	VMINPS       Y3, Y5, Y3
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y3, Y3
+	VBROADCASTSS constant1<>+0(SB), Y5
+	VADDPS       Y5, Y4, Y4
+	VXORPS       Y5, Y5, Y5
+	VMAXPS       Y4, Y5, Y4
+	VBROADCASTSS constant0<>+0(SB), Y5
+	VMINPS       Y4, Y5, Y4
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y4, Y4
+
+size5_stride1_pixels5_padding2_all_activated:
+	VMOVUPS Y0, (BX)
+	VMOVUPS Y1, (BX)(SI*1)
+	VMOVUPS Y2, (BX)(SI*2)
+	VMOVUPS Y3, (BX)(DI*1)
+	LEAQ    (BX)(SI*4), R9
+	VMOVUPS Y4, (R9)
+	ADDQ    $0x00000020, AX
+	ADDQ    $0x00000020, CX
+	ADDQ    $0x00000020, DX
+	ADDQ    $0x00000020, BX
+	SUBQ    $0x00000008, R8
+	JGE     size5_stride1_pixels5_padding2_channels
+
+size5_stride1_pixels5_padding2_tail:
+	ADDQ    $0x00000008, R8
+	JZ      size5_stride1_pixels5_padding2_end
+	MOVQ    $0x00000008, R9
+	SUBQ    R8, R9
+	LEAQ    masks<>+0(SB), R8
+	VMOVUPS (R8)(R9*4), Y0
+	VXORPS  Y1, Y1, Y1
+	VXORPS  Y2, Y2, Y2
+	VXORPS  Y3, Y3, Y3
+	VXORPS  Y4, Y4, Y4
+	VXORPS  Y5, Y5, Y5
+	XORQ    R8, R8
+
+size5_stride1_pixels5_padding2_few_pieces:
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
+
+size5_stride1_pixels5_padding2_few_piece0_row:
+	VMASKMOVPS  (R11), Y0, Y6
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y7
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y8
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y9
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y10
+	ADDQ        SI, R11
+	VMASKMOVPS  (R10)(SI*2), Y0, Y11
+	VFMADD231PS Y11, Y8, Y1
+	VFMADD231PS Y11, Y7, Y2
+	VFMADD231PS Y11, Y6, Y3
+	VMASKMOVPS  (R10)(DI*1), Y0, Y11
+	VFMADD231PS Y11, Y9, Y1
+	VFMADD231PS Y11, Y8, Y2
+	VFMADD231PS Y11, Y7, Y3
+	VFMADD231PS Y11, Y6, Y4
+	LEAQ        (R10)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y11
+	VFMADD231PS Y11, Y10, Y1
+	VFMADD231PS Y11, Y9, Y2
+	VFMADD231PS Y11, Y8, Y3
+	VFMADD231PS Y11, Y7, Y4
+	VFMADD231PS Y11, Y6, Y5
+	VMASKMOVPS  (R12)(SI*1), Y0, Y6
+	VFMADD231PS Y6, Y8, Y4
+	VFMADD231PS Y6, Y7, Y5
+	VMASKMOVPS  (R12)(SI*2), Y0, Y6
+	VFMADD231PS Y6, Y8, Y5
+	CMPQ        columns+48(FP), $0x00000007
+	JLE         size5_stride1_pixels5_padding2_few_piece0_next
+	CMPQ        columns+48(FP), $0x00000008
+	JLE         size5_stride1_pixels5_padding2_few_piece0_next
+
+size5_stride1_pixels5_padding2_few_piece0_next:
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
+	JEQ  size5_stride1_pixels5_padding2_few_piece0_end
+	CMPQ R9, rows+40(FP)
+	JLT  size5_stride1_pixels5_padding2_few_piece0_row
+
+size5_stride1_pixels5_padding2_few_piece0_end:
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
+
+size5_stride1_pixels5_padding2_few_piece1_row:
+	ADDQ        SI, R11
+	ADDQ        SI, R11
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y6
+	ADDQ        SI, R11
+	VMASKMOVPS  (R11), Y0, Y7
+	ADDQ        SI, R11
+	LEAQ        (R10)(SI*4), R12
+	VMASKMOVPS  (R12)(SI*1), Y0, Y8
+	VFMADD231PS Y8, Y7, Y2
+	VFMADD231PS Y8, Y6, Y3
+	VMASKMOVPS  (R12)(SI*2), Y0, Y8
+	VFMADD231PS Y8, Y7, Y3
+	VFMADD231PS Y8, Y6, Y4
+	CMPQ        columns+48(FP), $0x00000007
+	JLE         size5_stride1_pixels5_padding2_few_piece1_next
+	VMASKMOVPS  (R12)(DI*1), Y0, Y8
+	VFMADD231PS Y8, Y7, Y4
+	VFMADD231PS Y8, Y6, Y5
+	CMPQ        columns+48(FP), $0x00000008
+	JLE         size5_stride1_pixels5_padding2_few_piece1_next
+	LEAQ        (R12)(SI*4), R12
+	VMASKMOVPS  (R12), Y0, Y6
+	VFMADD231PS Y6, Y7, Y5
+
+size5_stride1_pixels5_padding2_few_piece1_next:
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
+	JEQ  size5_stride1_pixels5_padding2_few_piece1_end
+	CMPQ R9, rows+40(FP)
+	JLT  size5_stride1_pixels5_padding2_few_piece1_row
+
+size5_stride1_pixels5_padding2_few_piece1_end:
+	ADDQ       $0x00000003, R8
+	CMPQ       R8, rows+40(FP)
+	JLT        size5_stride1_pixels5_padding2_few_pieces
+	VMASKMOVPS (DX), Y0, Y6
+	VADDPS     Y6, Y1, Y1
+	VADDPS     Y6, Y2, Y2
+	VADDPS     Y6, Y3, Y3
+	VADDPS     Y6, Y4, Y4
+	VADDPS     Y6, Y5, Y5
+	MOVB       act+176(FP), R8
+	MOVBLZX    R8, R8
+	TESTL      R8, R8
+	JZ         size5_stride1_pixels5_padding2_few_activated
+	CMPL       R8, $0x00000001
+	JNE        size5_stride1_pixels5_padding2_few_act2
+	VXORPS     Y6, Y6, Y6
+	VMAXPS     Y1, Y6, Y1
+	VMAXPS     Y2, Y6, Y2
+	VMAXPS     Y3, Y6, Y3
+	VMAXPS     Y4, Y6, Y4
+	VMAXPS     Y5, Y6, Y5
+	JMP        size5_stride1_pixels5_padding2_few_activated
+
+size5_stride1_pixels5_padding2_few_act2:
+	CMPL         R8, $0x00000002
+	JNE          size5_stride1_pixels5_padding2_few_act3
+	VXORPS       Y6, Y6, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMAXPS       Y1, Y6, Y1
+	VMINPS       Y1, Y7, Y1
+	VMAXPS       Y2, Y6, Y2
+	VMINPS       Y2, Y7, Y2
+	VMAXPS       Y3, Y6, Y3
+	VMINPS       Y3, Y7, Y3
+	VMAXPS       Y4, Y6, Y4
+	VMINPS       Y4, Y7, Y4
+	VMAXPS       Y5, Y6, Y5
+	VMINPS       Y5, Y7, Y5
+	JMP          size5_stride1_pixels5_padding2_few_activated
+
+size5_stride1_pixels5_padding2_few_act3:
+	CMPL         R8, $0x00000003
+	JNE          size5_stride1_pixels5_padding2_few_act4
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y1, Y6
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y6, Y7, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y6, Y7, Y6
+	VMULPS       Y6, Y1, Y6
+	VBROADCASTSS constant2<>+0(SB), Y1
+	VMULPS       Y1, Y6, Y1
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y2, Y6
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y6, Y7, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y6, Y7, Y6
+	VMULPS       Y6, Y2, Y6
+	VBROADCASTSS constant2<>+0(SB), Y2
+	VMULPS       Y2, Y6, Y2
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y3, Y6
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y6, Y7, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y6, Y7, Y6
+	VMULPS       Y6, Y3, Y6
+	VBROADCASTSS constant2<>+0(SB), Y3
+	VMULPS       Y3, Y6, Y3
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y4, Y6
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y6, Y7, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y6, Y7, Y6
+	VMULPS       Y6, Y4, Y6
+	VBROADCASTSS constant2<>+0(SB), Y4
+	VMULPS       Y4, Y6, Y4
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y5, Y6
+	VXORPS       Y7, Y7, Y7
+	VMAXPS       Y6, Y7, Y6
+	VBROADCASTSS constant0<>+0(SB), Y7
+	VMINPS       Y6, Y7, Y6
+	VMULPS       Y6, Y5, Y6
+	VBROADCASTSS constant2<>+0(SB), Y5
+	VMULPS       Y5, Y6, Y5
+	JMP          size5_stride1_pixels5_padding2_few_activated
+
+size5_stride1_pixels5_padding2_few_act4:
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y1, Y1
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y1, Y6, Y1
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y1, Y6, Y1
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y1, Y1
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y2, Y2
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y2, Y6, Y2
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y2, Y6, Y2
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y2, Y2
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y3, Y3
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y3, Y6, Y3
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y3, Y6, Y3
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y3, Y3
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y4, Y4
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y4, Y6, Y4
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y4, Y6, Y4
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y4, Y4
+	VBROADCASTSS constant1<>+0(SB), Y6
+	VADDPS       Y6, Y5, Y5
+	VXORPS       Y6, Y6, Y6
+	VMAXPS       Y5, Y6, Y5
+	VBROADCASTSS constant0<>+0(SB), Y6
+	VMINPS       Y5, Y6, Y5
+	VBROADCASTSS constant2<>+0(SB), Y6
+	VMULPS       Y6, Y5, Y5
+
+size5_stride1_pixels5_padding2_few_activated:
+	VMASKMOVPS Y1, Y0, (BX)
+	VMASKMOVPS Y2, Y0, (BX)(SI*1)
+	VMASKMOVPS Y3, Y0, (BX)(SI*2)
+	VMASKMOVPS Y4, Y0, (BX)(DI*1)
+	LEAQ       (BX)(SI*4), SI
+	VMASKMOVPS Y5, Y0, (SI)
+	ADDQ       $0x00000020, AX
+	ADDQ       $0x00000020, CX
+	ADDQ       $0x00000020, DX
+	ADDQ       $0x00000020, BX
+
+size5_stride1_pixels5_padding2_end:
+	MOVQ   c+56(FP), AX
+	IMUL3Q $0x00000005, AX, AX
+	ADDQ   AX, x0+88(FP)
+	SHLQ   $0x02, AX
+	ADDQ   AX, y_base+152(FP)
+	DECQ   tiles+0(FP)
+	JNZ    size5_stride1_pixels5_padding2_tile
+	VZEROUPPER
+	RET
+
+size5_stride1_pixels5_padding2_other:
 	VZEROUPPER
 	RET
 
@@ -62436,6 +62987,556 @@ size5_stride2_pixels4_padding2_end:
 	RET
 
 size5_stride2_pixels4_padding2_other:
+	CMPQ size+16(FP), $0x00000005
+	JNE  size5_stride1_pixels5_padding2_other
+	CMPQ stride+24(FP), $0x00000001
+	JNE  size5_stride1_pixels5_padding2_other
+	CMPQ pixels+8(FP), $0x00000005
+	JNE  size5_stride1_pixels5_padding2_other
+	CMPQ padding+32(FP), $0x00000002
+	JNE  size5_stride1_pixels5_padding2_other
+
+size5_stride1_pixels5_padding2_tile:
+	MOVQ x_base+64(FP), AX
+	MOVQ x0+88(FP), CX
+	LEAQ (AX)(CX*4), AX
+	MOVQ w_base+104(FP), CX
+	MOVQ shift_base+128(FP), DX
+	MOVQ y_base+152(FP), BX
+	MOVQ c+56(FP), SI
+	SHLQ $0x02, SI
+	LEAQ (SI)(SI*2), DI
+	MOVQ c+56(FP), R8
+	SUBQ $0x00000010, R8
+	JLT  size5_stride1_pixels5_padding2_tail
+
+size5_stride1_pixels5_padding2_channels:
+	VXORPS Z0, Z0, Z0
+	VXORPS Z1, Z1, Z1
+	VXORPS Z2, Z2, Z2
+	VXORPS Z3, Z3, Z3
+	VXORPS Z4, Z4, Z4
+	XORQ   R9, R9
+
+size5_stride1_pixels5_padding2_all_pieces:
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
+
+size5_stride1_pixels5_padding2_all_piece0_row:
+	VMOVUPS     (R12), Z5
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z6
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z7
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z8
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z9
+	ADDQ        SI, R12
+	VMOVUPS     (R11)(SI*2), Z10
+	VFMADD231PS Z10, Z7, Z0
+	VFMADD231PS Z10, Z6, Z1
+	VFMADD231PS Z10, Z5, Z2
+	VMOVUPS     (R11)(DI*1), Z10
+	VFMADD231PS Z10, Z8, Z0
+	VFMADD231PS Z10, Z7, Z1
+	VFMADD231PS Z10, Z6, Z2
+	VFMADD231PS Z10, Z5, Z3
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13), Z10
+	VFMADD231PS Z10, Z9, Z0
+	VFMADD231PS Z10, Z8, Z1
+	VFMADD231PS Z10, Z7, Z2
+	VFMADD231PS Z10, Z6, Z3
+	VFMADD231PS Z10, Z5, Z4
+	VMOVUPS     (R13)(SI*1), Z5
+	VFMADD231PS Z5, Z7, Z3
+	VFMADD231PS Z5, Z6, Z4
+	VMOVUPS     (R13)(SI*2), Z5
+	VFMADD231PS Z5, Z7, Z4
+	CMPQ        columns+48(FP), $0x00000007
+	JLE         size5_stride1_pixels5_padding2_all_piece0_next
+	CMPQ        columns+48(FP), $0x00000008
+	JLE         size5_stride1_pixels5_padding2_all_piece0_next
+
+size5_stride1_pixels5_padding2_all_piece0_next:
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
+	JEQ  size5_stride1_pixels5_padding2_all_piece0_end
+	CMPQ R10, rows+40(FP)
+	JLT  size5_stride1_pixels5_padding2_all_piece0_row
+
+size5_stride1_pixels5_padding2_all_piece0_end:
+	MOVQ   xRow+96(FP), R11
+	MOVQ   R9, R10
+	IMULQ  R10, R11
+	LEAQ   (AX)(R11*4), R11
+	IMUL3Q $0x00000005, R10, R12
+	IMULQ  SI, R12
+	ADDQ   CX, R12
+
+size5_stride1_pixels5_padding2_all_piece1_row:
+	ADDQ        SI, R12
+	ADDQ        SI, R12
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z5
+	ADDQ        SI, R12
+	VMOVUPS     (R12), Z6
+	ADDQ        SI, R12
+	LEAQ        (R11)(SI*4), R13
+	VMOVUPS     (R13)(SI*1), Z7
+	VFMADD231PS Z7, Z6, Z1
+	VFMADD231PS Z7, Z5, Z2
+	VMOVUPS     (R13)(SI*2), Z7
+	VFMADD231PS Z7, Z6, Z2
+	VFMADD231PS Z7, Z5, Z3
+	CMPQ        columns+48(FP), $0x00000007
+	JLE         size5_stride1_pixels5_padding2_all_piece1_next
+	VMOVUPS     (R13)(DI*1), Z7
+	VFMADD231PS Z7, Z6, Z3
+	VFMADD231PS Z7, Z5, Z4
+	CMPQ        columns+48(FP), $0x00000008
+	JLE         size5_stride1_pixels5_padding2_all_piece1_next
+	LEAQ        (R13)(SI*4), R13
+	VMOVUPS     (R13), Z5
+	VFMADD231PS Z5, Z6, Z4
+
+size5_stride1_pixels5_padding2_all_piece1_next:
+	MOVQ xRow+96(FP), R13
+	SHLQ $0x02, R13
+	ADDQ R13, R11
+	INCQ R10
+	CMPQ R10, $0x00000003
+	JEQ  size5_stride1_pixels5_padding2_all_piece1_end
+	CMPQ R10, rows+40(FP)
+	JLT  size5_stride1_pixels5_padding2_all_piece1_row
+
+size5_stride1_pixels5_padding2_all_piece1_end:
+	ADDQ    $0x00000003, R9
+	CMPQ    R9, rows+40(FP)
+	JLT     size5_stride1_pixels5_padding2_all_pieces
+	VMOVUPS (DX), Z5
+	VADDPS  Z5, Z0, Z0
+	VADDPS  Z5, Z1, Z1
+	VADDPS  Z5, Z2, Z2
+	VADDPS  Z5, Z3, Z3
+	VADDPS  Z5, Z4, Z4
+	MOVB    act+176(FP), R9
+	MOVBLZX R9, R9
+	TESTL   R9, R9
+	JZ      size5_stride1_pixels5_padding2_all_activated
+	CMPL    R9, $0x00000001
+	JNE     size5_stride1_pixels5_padding2_all_act2
+	VXORPS  Z5, Z5, Z5
+	VMAXPS  Z0, Z5, Z0
+	VMAXPS  Z1, Z5, Z1
+	VMAXPS  Z2, Z5, Z2
+	VMAXPS  Z3, Z5, Z3
+	VMAXPS  Z4, Z5, Z4
+	JMP     size5_stride1_pixels5_padding2_all_activated
+
+size5_stride1_pixels5_padding2_all_act2:
+	CMPL         R9, $0x00000002
+	JNE          size5_stride1_pixels5_padding2_all_act3
+	VXORPS       Z5, Z5, Z5
+	VBROADCASTSS constant0<>+0(SB), Z6
+	VMAXPS       Z0, Z5, Z0
+	VMINPS       Z0, Z6, Z0
+	VMAXPS       Z1, Z5, Z1
+	VMINPS       Z1, Z6, Z1
+	VMAXPS       Z2, Z5, Z2
+	VMINPS       Z2, Z6, Z2
+	VMAXPS       Z3, Z5, Z3
+	VMINPS       Z3, Z6, Z3
+	VMAXPS       Z4, Z5, Z4
+	VMINPS       Z4, Z6, Z4
+	JMP          size5_stride1_pixels5_padding2_all_activated
+
+size5_stride1_pixels5_padding2_all_act3:
+	CMPL         R9, $0x00000003
+	JNE          size5_stride1_pixels5_padding2_all_act4
+	VBROADCASTSS constant1<>+0(SB), Z5
+	VADDPS       Z5, Z0, Z5
+	VXORPS       Z6, Z6, Z6
+	VMAXPS       Z5, Z6, Z5
+	VBROADCASTSS constant0<>+0(SB), Z6
+	VMINPS       Z5, Z6, Z5
+	VMULPS       Z5, Z0, Z5
+	VBROADCASTSS constant2<>+0(SB), Z0
+	VMULPS       Z0, Z5, Z0
+	VBROADCASTSS constant1<>+0(SB), Z5
+	VADDPS       Z5, Z1, Z5
+	VXORPS       Z6, Z6, Z6
+	VMAXPS       Z5, Z6, Z5
+	VBROADCASTSS constant0<>+0(SB), Z6
+	VMINPS       Z5, Z6, Z5
+	VMULPS       Z5, Z1, Z5
+	VBROADCASTSS constant2<>+0(SB), Z1
+	VMULPS       Z1, Z5, Z1
+	VBROADCASTSS constant1<>+0(SB), Z5
+	VADDPS       Z5, Z2, Z5
+	VXORPS       Z6, Z6, Z6
+	VMAXPS       Z5, Z6, Z5
+	VBROADCASTSS constant0<>+0(SB), Z6
+	VMINPS       Z5, Z6, Z5
+	VMULPS       Z5, Z2, Z5
+	VBROADCASTSS constant2<>+0(SB), Z2
+	VMULPS       Z2, Z5, Z2
+	VBROADCASTSS constant1<>+0(SB), Z5
+	VADDPS       Z5, Z3, Z5
+	VXORPS       Z6, Z6, Z6
+	VMAXPS       Z5, Z6, Z5
+	VBROADCASTSS constant0<>+0(SB), Z6
+	VMINPS       Z5, Z6, Z5
+	VMULPS       Z5, Z3, Z5
+	VBROADCASTSS constant2<>+0(SB), Z3
+	VMULPS       Z3, Z5, Z3
+	VBROADCASTSS constant1<>+0(SB), Z5
+	VADDPS       Z5, Z4, Z5
+	VXORPS       Z6, Z6, Z6
+	VMAXPS       Z5, Z6, Z5
+	VBROADCASTSS constant0<>+0(SB), Z6
+	VMINPS       Z5, Z6, Z5
+	VMULPS       Z5, Z4, Z5
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z5, Z4
+	JMP          size5_stride1_pixels5_padding2_all_activated
+
+size5_stride1_pixels5_padding2_all_act4:
+	VBROADCASTSS constant1<>+0(SB), Z5
+	VADDPS       Z5, Z0, Z0
+	VXORPS       Z5, Z5, Z5
+	VMAXPS       Z0, Z5, Z0
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMINPS       Z0, Z5, Z0
+	VBROADCASTSS constant2<>+0(SB), Z5
+	VMULPS       Z5, Z0, Z0
+	VBROADCASTSS constant1<>+0(SB), Z5
+	VADDPS       Z5, Z1, Z1
+	VXORPS       Z5, Z5, Z5
+	VMAXPS       Z1, Z5, Z1
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMINPS       Z1, Z5, Z1
+	VBROADCASTSS constant2<>+0(SB), Z5
+	VMULPS       Z5, Z1, Z1
+	VBROADCASTSS constant1<>+0(SB), Z5
+	VADDPS       Z5, Z2, Z2
+	VXORPS       Z5, Z5, Z5
+	VMAXPS       Z2, Z5, Z2
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMINPS       Z2, Z5, Z2
+	VBROADCASTSS constant2<>+0(SB), Z5
+	VMULPS       Z5, Z2, Z2
+	VBROADCASTSS constant1<>+0(SB), Z5
+	VADDPS       Z5, Z3, Z3
+	VXORPS       Z5, Z5, Z5
+	VMAXPS       Z3, Z5, Z3
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMINPS       Z3, Z5, Z3
+	VBROADCASTSS constant2<>+0(SB), Z5
+	VMULPS       Z5, Z3, Z3
+	VBROADCASTSS constant1<>+0(SB), Z5
+	VADDPS       Z5, Z4, Z4
+	VXORPS       Z5, Z5, Z5
+	VMAXPS       Z4, Z5, Z4
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMINPS       Z4, Z5, Z4
+	VBROADCASTSS constant2<>+0(SB), Z5
+	VMULPS       Z5, Z4, Z4
+
+size5_stride1_pixels5_padding2_all_activated:
+	VMOVUPS Z0, (BX)
+	VMOVUPS Z1, (BX)(SI*1)
+	VMOVUPS Z2, (BX)(SI*2)
+	VMOVUPS Z3, (BX)(DI*1)
+	LEAQ    (BX)(SI*4), R9
+	VMOVUPS Z4, (R9)
+	ADDQ    $0x00000040, AX
+	ADDQ    $0x00000040, CX
+	ADDQ    $0x00000040, DX
+	ADDQ    $0x00000040, BX
+	SUBQ    $0x00000010, R8
+	JGE     size5_stride1_pixels5_padding2_channels
+
+size5_stride1_pixels5_padding2_tail:
+	ADDQ   $0x00000010, R8
+	JZ     size5_stride1_pixels5_padding2_end
+	MOVL   $0xffffffff, R9
+	BZHIL  R8, R9, R9
+	KMOVW  R9, K1
+	VXORPS Z0, Z0, Z0
+	VXORPS Z1, Z1, Z1
+	VXORPS Z2, Z2, Z2
+	VXORPS Z3, Z3, Z3
+	VXORPS Z4, Z4, Z4
+	XORQ   R8, R8
+
+size5_stride1_pixels5_padding2_few_pieces:
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
+
+size5_stride1_pixels5_padding2_few_piece0_row:
+	VMOVUPS.Z   (R11), K1, Z5
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z6
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z7
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z8
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z9
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R10)(SI*2), K1, Z10
+	VFMADD231PS Z10, Z7, Z0
+	VFMADD231PS Z10, Z6, Z1
+	VFMADD231PS Z10, Z5, Z2
+	VMOVUPS.Z   (R10)(DI*1), K1, Z10
+	VFMADD231PS Z10, Z8, Z0
+	VFMADD231PS Z10, Z7, Z1
+	VFMADD231PS Z10, Z6, Z2
+	VFMADD231PS Z10, Z5, Z3
+	LEAQ        (R10)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z10
+	VFMADD231PS Z10, Z9, Z0
+	VFMADD231PS Z10, Z8, Z1
+	VFMADD231PS Z10, Z7, Z2
+	VFMADD231PS Z10, Z6, Z3
+	VFMADD231PS Z10, Z5, Z4
+	VMOVUPS.Z   (R12)(SI*1), K1, Z5
+	VFMADD231PS Z5, Z7, Z3
+	VFMADD231PS Z5, Z6, Z4
+	VMOVUPS.Z   (R12)(SI*2), K1, Z5
+	VFMADD231PS Z5, Z7, Z4
+	CMPQ        columns+48(FP), $0x00000007
+	JLE         size5_stride1_pixels5_padding2_few_piece0_next
+	CMPQ        columns+48(FP), $0x00000008
+	JLE         size5_stride1_pixels5_padding2_few_piece0_next
+
+size5_stride1_pixels5_padding2_few_piece0_next:
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
+	JEQ  size5_stride1_pixels5_padding2_few_piece0_end
+	CMPQ R9, rows+40(FP)
+	JLT  size5_stride1_pixels5_padding2_few_piece0_row
+
+size5_stride1_pixels5_padding2_few_piece0_end:
+	MOVQ   xRow+96(FP), R10
+	MOVQ   R8, R9
+	IMULQ  R9, R10
+	LEAQ   (AX)(R10*4), R10
+	IMUL3Q $0x00000005, R9, R11
+	IMULQ  SI, R11
+	ADDQ   CX, R11
+
+size5_stride1_pixels5_padding2_few_piece1_row:
+	ADDQ        SI, R11
+	ADDQ        SI, R11
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z5
+	ADDQ        SI, R11
+	VMOVUPS.Z   (R11), K1, Z6
+	ADDQ        SI, R11
+	LEAQ        (R10)(SI*4), R12
+	VMOVUPS.Z   (R12)(SI*1), K1, Z7
+	VFMADD231PS Z7, Z6, Z1
+	VFMADD231PS Z7, Z5, Z2
+	VMOVUPS.Z   (R12)(SI*2), K1, Z7
+	VFMADD231PS Z7, Z6, Z2
+	VFMADD231PS Z7, Z5, Z3
+	CMPQ        columns+48(FP), $0x00000007
+	JLE         size5_stride1_pixels5_padding2_few_piece1_next
+	VMOVUPS.Z   (R12)(DI*1), K1, Z7
+	VFMADD231PS Z7, Z6, Z3
+	VFMADD231PS Z7, Z5, Z4
+	CMPQ        columns+48(FP), $0x00000008
+	JLE         size5_stride1_pixels5_padding2_few_piece1_next
+	LEAQ        (R12)(SI*4), R12
+	VMOVUPS.Z   (R12), K1, Z5
+	VFMADD231PS Z5, Z6, Z4
+
+size5_stride1_pixels5_padding2_few_piece1_next:
+	MOVQ xRow+96(FP), R12
+	SHLQ $0x02, R12
+	ADDQ R12, R10
+	INCQ R9
+	CMPQ R9, $0x00000003
+	JEQ  size5_stride1_pixels5_padding2_few_piece1_end
+	CMPQ R9, rows+40(FP)
+	JLT  size5_stride1_pixels5_padding2_few_piece1_row
+
+size5_stride1_pixels5_padding2_few_piece1_end:
+	ADDQ      $0x00000003, R8
+	CMPQ      R8, rows+40(FP)
+	JLT       size5_stride1_pixels5_padding2_few_pieces
+	VMOVUPS.Z (DX), K1, Z5
+	VADDPS    Z5, Z0, Z0
+	VADDPS    Z5, Z1, Z1
+	VADDPS    Z5, Z2, Z2
+	VADDPS    Z5, Z3, Z3
+	VADDPS    Z5, Z4, Z4
+	MOVB      act+176(FP), R8
+	MOVBLZX   R8, R8
+	TESTL     R8, R8
+	JZ        size5_stride1_pixels5_padding2_few_activated
+	CMPL      R8, $0x00000001
+	JNE       size5_stride1_pixels5_padding2_few_act2
+	VXORPS    Z5, Z5, Z5
+	VMAXPS    Z0, Z5, Z0
+	VMAXPS    Z1, Z5, Z1
+	VMAXPS    Z2, Z5, Z2
+	VMAXPS    Z3, Z5, Z3
+	VMAXPS    Z4, Z5, Z4
+	JMP       size5_stride1_pixels5_padding2_few_activated
+
+size5_stride1_pixels5_padding2_few_act2:
+	CMPL         R8, $0x00000002
+	JNE          size5_stride1_pixels5_padding2_few_act3
+	VXORPS       Z5, Z5, Z5
+	VBROADCASTSS constant0<>+0(SB), Z6
+	VMAXPS       Z0, Z5, Z0
+	VMINPS       Z0, Z6, Z0
+	VMAXPS       Z1, Z5, Z1
+	VMINPS       Z1, Z6, Z1
+	VMAXPS       Z2, Z5, Z2
+	VMINPS       Z2, Z6, Z2
+	VMAXPS       Z3, Z5, Z3
+	VMINPS       Z3, Z6, Z3
+	VMAXPS       Z4, Z5, Z4
+	VMINPS       Z4, Z6, Z4
+	JMP          size5_stride1_pixels5_padding2_few_activated
+
+size5_stride1_pixels5_padding2_few_act3:
+	CMPL         R8, $0x00000003
+	JNE          size5_stride1_pixels5_padding2_few_act4
+	VBROADCASTSS constant1<>+0(SB), Z5
+	VADDPS       Z5, Z0, Z5
+	VXORPS       Z6, Z6, Z6
+	VMAXPS       Z5, Z6, Z5
+	VBROADCASTSS constant0<>+0(SB), Z6
+	VMINPS       Z5, Z6, Z5
+	VMULPS       Z5, Z0, Z5
+	VBROADCASTSS constant2<>+0(SB), Z0
+	VMULPS       Z0, Z5, Z0
+	VBROADCASTSS constant1<>+0(SB), Z5
+	VADDPS       Z5, Z1, Z5
+	VXORPS       Z6, Z6, Z6
+	VMAXPS       Z5, Z6, Z5
+	VBROADCASTSS constant0<>+0(SB), Z6
+	VMINPS       Z5, Z6, Z5
+	VMULPS       Z5, Z1, Z5
+	VBROADCASTSS constant2<>+0(SB), Z1
+	VMULPS       Z1, Z5, Z1
+	VBROADCASTSS constant1<>+0(SB), Z5
+	VADDPS       Z5, Z2, Z5
+	VXORPS       Z6, Z6, Z6
+	VMAXPS       Z5, Z6, Z5
+	VBROADCASTSS constant0<>+0(SB), Z6
+	VMINPS       Z5, Z6, Z5
+	VMULPS       Z5, Z2, Z5
+	VBROADCASTSS constant2<>+0(SB), Z2
+	VMULPS       Z2, Z5, Z2
+	VBROADCASTSS constant1<>+0(SB), Z5
+	VADDPS       Z5, Z3, Z5
+	VXORPS       Z6, Z6, Z6
+	VMAXPS       Z5, Z6, Z5
+	VBROADCASTSS constant0<>+0(SB), Z6
+	VMINPS       Z5, Z6, Z5
+	VMULPS       Z5, Z3, Z5
+	VBROADCASTSS constant2<>+0(SB), Z3
+	VMULPS       Z3, Z5, Z3
+	VBROADCASTSS constant1<>+0(SB), Z5
+	VADDPS       Z5, Z4, Z5
+	VXORPS       Z6, Z6, Z6
+	VMAXPS       Z5, Z6, Z5
+	VBROADCASTSS constant0<>+0(SB), Z6
+	VMINPS       Z5, Z6, Z5
+	VMULPS       Z5, Z4, Z5
+	VBROADCASTSS constant2<>+0(SB), Z4
+	VMULPS       Z4, Z5, Z4
+	JMP          size5_stride1_pixels5_padding2_few_activated
+
+size5_stride1_pixels5_padding2_few_act4:
+	VBROADCASTSS constant1<>+0(SB), Z5
+	VADDPS       Z5, Z0, Z0
+	VXORPS       Z5, Z5, Z5
+	VMAXPS       Z0, Z5, Z0
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMINPS       Z0, Z5, Z0
+	VBROADCASTSS constant2<>+0(SB), Z5
+	VMULPS       Z5, Z0, Z0
+	VBROADCASTSS constant1<>+0(SB), Z5
+	VADDPS       Z5, Z1, Z1
+	VXORPS       Z5, Z5, Z5
+	VMAXPS       Z1, Z5, Z1
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMINPS       Z1, Z5, Z1
+	VBROADCASTSS constant2<>+0(SB), Z5
+	VMULPS       Z5, Z1, Z1
+	VBROADCASTSS constant1<>+0(SB), Z5
+	VADDPS       Z5, Z2, Z2
+	VXORPS       Z5, Z5, Z5
+	VMAXPS       Z2, Z5, Z2
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMINPS       Z2, Z5, Z2
+	VBROADCASTSS constant2<>+0(SB), Z5
+	VMULPS       Z5, Z2, Z2
+	VBROADCASTSS constant1<>+0(SB), Z5
+	VADDPS       Z5, Z3, Z3
+	VXORPS       Z5, Z5, Z5
+	VMAXPS       Z3, Z5, Z3
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMINPS       Z3, Z5, Z3
+	VBROADCASTSS constant2<>+0(SB), Z5
+	VMULPS       Z5, Z3, Z3
+	VBROADCASTSS constant1<>+0(SB), Z5
+	VADDPS       Z5, Z4, Z4
+	VXORPS       Z5, Z5, Z5
+	VMAXPS       Z4, Z5, Z4
+	VBROADCASTSS constant0<>+0(SB), Z5
+	VMINPS       Z4, Z5, Z4
+	VBROADCASTSS constant2<>+0(SB), Z5
+	VMULPS       Z5, Z4, Z4
+
+size5_stride1_pixels5_padding2_few_activated:
+	VMOVUPS Z0, K1, (BX)
+	VMOVUPS Z1, K1, (BX)(SI*1)
+	VMOVUPS Z2, K1, (BX)(SI*2)
+	VMOVUPS Z3, K1, (BX)(DI*1)
+	LEAQ    (BX)(SI*4), SI
+	VMOVUPS Z4, K1, (SI)
+	ADDQ    $0x00000040, AX
+	ADDQ    $0x00000040, CX
+	ADDQ    $0x00000040, DX
+	ADDQ    $0x00000040, BX
+
+size5_stride1_pixels5_padding2_end:
+	MOVQ   c+56(FP), AX
+	IMUL3Q $0x00000005, AX, AX
+	ADDQ   AX, x0+88(FP)
+	SHLQ   $0x02, AX
+	ADDQ   AX, y_base+152(FP)
+	DECQ   tiles+0(FP)
+	JNZ    size5_stride1_pixels5_padding2_tile
+	VZEROUPPER
+	RET
+
+size5_stride1_pixels5_padding2_other:
 	VZEROUPPER
 	RET
 
@@ -122536,6 +123637,44 @@ DATA table15<>+24(SB)/4, $0x437f0000
 DATA table15<>+28(SB)/4, $0x437f0000
 GLOBL table15<>(SB), RODATA|NOPTR, $32
 
+// func halveRowsSIMD(out []float32, upper []float32, lower []float32)
+// Requires: AVX
+TEXT ·halveRowsSIMD(SB), NOSPLIT, $0-72
+	VMOVUPS table16<>+0(SB), X0
+	MOVQ    out_base+0(FP), AX
+	MOVQ    upper_base+24(FP), CX
+	MOVQ    lower_base+48(FP), DX
+	MOVQ    out_len+8(FP), BX
+	SUBQ    $0x00000003, BX
+	JLT     end
+
+loop:
+	VMOVUPS (CX), X1
+	VADDPS  12(CX), X1, X1
+	VADDPS  (DX), X1, X1
+	VADDPS  12(DX), X1, X1
+	VMULPS  X0, X1, X1
+	VMOVUPS X1, (AX)
+	ADDQ    $0x0000000c, AX
+	ADDQ    $0x00000018, CX
+	ADDQ    $0x00000018, DX
+	SUBQ    $0x00000003, BX
+	JGE     loop
+
+end:
+	VZEROUPPER
+	RET
+
+DATA table16<>+0(SB)/4, $0x3e800000
+DATA table16<>+4(SB)/4, $0x3e800000
+DATA table16<>+8(SB)/4, $0x3e800000
+DATA table16<>+12(SB)/4, $0x3e800000
+DATA table16<>+16(SB)/4, $0x3e800000
+DATA table16<>+20(SB)/4, $0x3e800000
+DATA table16<>+24(SB)/4, $0x3e800000
+DATA table16<>+28(SB)/4, $0x3e800000
+GLOBL table16<>(SB), RODATA|NOPTR, $32
+
 // func inverseDCTSIMD(block *[64]int32, dst []uint8, stride int)
 // Requires: AVX, AVX2
 TEXT ·inverseDCTSIMD(SB), NOSPLIT, $0-40
@@ -122545,27 +123684,27 @@ TEXT ·inverseDCTSIMD(SB), NOSPLIT, $0-40
 	VMOVUPS 160(AX), Y2
 	VMOVUPS 224(AX), Y3
 	VPADDD  Y0, Y3, Y4
-	VPMULLD table16<>+0(SB), Y4, Y4
+	VPMULLD table17<>+0(SB), Y4, Y4
 	VPADDD  Y1, Y2, Y5
-	VPMULLD table17<>+0(SB), Y5, Y5
+	VPMULLD table18<>+0(SB), Y5, Y5
 	VPADDD  Y1, Y3, Y6
 	VPADDD  Y0, Y2, Y7
 	VPADDD  Y7, Y6, Y8
-	VPMULLD table18<>+0(SB), Y8, Y8
-	VPMULLD table19<>+0(SB), Y6, Y6
+	VPMULLD table19<>+0(SB), Y8, Y8
+	VPMULLD table20<>+0(SB), Y6, Y6
 	VPSUBD  Y6, Y8, Y6
-	VPMULLD table20<>+0(SB), Y7, Y7
+	VPMULLD table21<>+0(SB), Y7, Y7
 	VPSUBD  Y7, Y8, Y7
-	VPMULLD table21<>+0(SB), Y0, Y0
+	VPMULLD table22<>+0(SB), Y0, Y0
 	VPADDD  Y4, Y0, Y0
 	VPADDD  Y7, Y0, Y0
-	VPMULLD table22<>+0(SB), Y1, Y1
+	VPMULLD table23<>+0(SB), Y1, Y1
 	VPADDD  Y5, Y1, Y1
 	VPADDD  Y6, Y1, Y1
-	VPMULLD table23<>+0(SB), Y2, Y2
+	VPMULLD table24<>+0(SB), Y2, Y2
 	VPADDD  Y5, Y2, Y2
 	VPADDD  Y7, Y2, Y2
-	VPMULLD table24<>+0(SB), Y3, Y3
+	VPMULLD table25<>+0(SB), Y3, Y3
 	VPADDD  Y4, Y3, Y3
 	VPADDD  Y6, Y3, Y3
 	VMOVUPS (AX), Y4
@@ -122573,17 +123712,17 @@ TEXT ·inverseDCTSIMD(SB), NOSPLIT, $0-40
 	VMOVUPS 128(AX), Y6
 	VMOVUPS 192(AX), Y7
 	VPADDD  Y7, Y5, Y8
-	VPMULLD table25<>+0(SB), Y8, Y8
-	VPMULLD table27<>+0(SB), Y7, Y7
+	VPMULLD table26<>+0(SB), Y8, Y8
+	VPMULLD table28<>+0(SB), Y7, Y7
 	VPSUBD  Y7, Y8, Y7
-	VPMULLD table28<>+0(SB), Y5, Y5
+	VPMULLD table29<>+0(SB), Y5, Y5
 	VPADDD  Y5, Y8, Y5
 	VPADDD  Y6, Y4, Y8
 	VPSLLD  $0x0d, Y8, Y8
-	VPADDD  table26<>+0(SB), Y8, Y8
+	VPADDD  table27<>+0(SB), Y8, Y8
 	VPSUBD  Y6, Y4, Y4
 	VPSLLD  $0x0d, Y4, Y4
-	VPADDD  table26<>+0(SB), Y4, Y4
+	VPADDD  table27<>+0(SB), Y4, Y4
 	VPADDD  Y5, Y8, Y6
 	VPADDD  Y7, Y4, Y9
 	VPSUBD  Y7, Y4, Y4
@@ -122662,27 +123801,27 @@ TEXT ·inverseDCTSIMD(SB), NOSPLIT, $0-40
 	VMOVUPS      160(AX), Y2
 	VMOVUPS      224(AX), Y3
 	VPADDD       Y0, Y3, Y4
-	VPMULLD      table16<>+0(SB), Y4, Y4
+	VPMULLD      table17<>+0(SB), Y4, Y4
 	VPADDD       Y1, Y2, Y5
-	VPMULLD      table17<>+0(SB), Y5, Y5
+	VPMULLD      table18<>+0(SB), Y5, Y5
 	VPADDD       Y1, Y3, Y6
 	VPADDD       Y0, Y2, Y7
 	VPADDD       Y7, Y6, Y8
-	VPMULLD      table18<>+0(SB), Y8, Y8
-	VPMULLD      table19<>+0(SB), Y6, Y6
+	VPMULLD      table19<>+0(SB), Y8, Y8
+	VPMULLD      table20<>+0(SB), Y6, Y6
 	VPSUBD       Y6, Y8, Y6
-	VPMULLD      table20<>+0(SB), Y7, Y7
+	VPMULLD      table21<>+0(SB), Y7, Y7
 	VPSUBD       Y7, Y8, Y7
-	VPMULLD      table21<>+0(SB), Y0, Y0
+	VPMULLD      table22<>+0(SB), Y0, Y0
 	VPADDD       Y4, Y0, Y0
 	VPADDD       Y7, Y0, Y0
-	VPMULLD      table22<>+0(SB), Y1, Y1
+	VPMULLD      table23<>+0(SB), Y1, Y1
 	VPADDD       Y5, Y1, Y1
 	VPADDD       Y6, Y1, Y1
-	VPMULLD      table23<>+0(SB), Y2, Y2
+	VPMULLD      table24<>+0(SB), Y2, Y2
 	VPADDD       Y5, Y2, Y2
 	VPADDD       Y7, Y2, Y2
-	VPMULLD      table24<>+0(SB), Y3, Y3
+	VPMULLD      table25<>+0(SB), Y3, Y3
 	VPADDD       Y4, Y3, Y3
 	VPADDD       Y6, Y3, Y3
 	VMOVUPS      (AX), Y4
@@ -122690,17 +123829,17 @@ TEXT ·inverseDCTSIMD(SB), NOSPLIT, $0-40
 	VMOVUPS      128(AX), Y6
 	VMOVUPS      192(AX), Y7
 	VPADDD       Y7, Y5, Y8
-	VPMULLD      table25<>+0(SB), Y8, Y8
-	VPMULLD      table27<>+0(SB), Y7, Y7
+	VPMULLD      table26<>+0(SB), Y8, Y8
+	VPMULLD      table28<>+0(SB), Y7, Y7
 	VPSUBD       Y7, Y8, Y7
-	VPMULLD      table28<>+0(SB), Y5, Y5
+	VPMULLD      table29<>+0(SB), Y5, Y5
 	VPADDD       Y5, Y8, Y5
 	VPADDD       Y6, Y4, Y8
 	VPSLLD       $0x0d, Y8, Y8
-	VPADDD       table29<>+0(SB), Y8, Y8
+	VPADDD       table30<>+0(SB), Y8, Y8
 	VPSUBD       Y6, Y4, Y4
 	VPSLLD       $0x0d, Y4, Y4
-	VPADDD       table29<>+0(SB), Y4, Y4
+	VPADDD       table30<>+0(SB), Y4, Y4
 	VPADDD       Y5, Y8, Y6
 	VPADDD       Y7, Y4, Y9
 	VPSUBD       Y7, Y4, Y4
@@ -122750,7 +123889,7 @@ TEXT ·inverseDCTSIMD(SB), NOSPLIT, $0-40
 	VPACKSSDW    Y4, Y2, Y2
 	VPERMQ       $0xd8, Y2, Y2
 	VPACKSSWB    Y2, Y2, Y2
-	VPXOR        table30<>+0(SB), Y2, Y2
+	VPXOR        table31<>+0(SB), Y2, Y2
 	VEXTRACTI128 $0x01, Y2, X4
 	VMOVQ        X2, (AX)
 	ADDQ         CX, AX
@@ -122759,7 +123898,7 @@ TEXT ·inverseDCTSIMD(SB), NOSPLIT, $0-40
 	VPACKSSDW    Y8, Y5, Y2
 	VPERMQ       $0xd8, Y2, Y2
 	VPACKSSWB    Y2, Y2, Y2
-	VPXOR        table30<>+0(SB), Y2, Y2
+	VPXOR        table31<>+0(SB), Y2, Y2
 	VEXTRACTI128 $0x01, Y2, X4
 	VMOVQ        X2, (AX)
 	ADDQ         CX, AX
@@ -122768,7 +123907,7 @@ TEXT ·inverseDCTSIMD(SB), NOSPLIT, $0-40
 	VPACKSSDW    Y3, Y0, Y0
 	VPERMQ       $0xd8, Y0, Y0
 	VPACKSSWB    Y0, Y0, Y0
-	VPXOR        table30<>+0(SB), Y0, Y0
+	VPXOR        table31<>+0(SB), Y0, Y0
 	VEXTRACTI128 $0x01, Y0, X2
 	VMOVQ        X0, (AX)
 	ADDQ         CX, AX
@@ -122777,7 +123916,7 @@ TEXT ·inverseDCTSIMD(SB), NOSPLIT, $0-40
 	VPACKSSDW    Y1, Y7, Y0
 	VPERMQ       $0xd8, Y0, Y0
 	VPACKSSWB    Y0, Y0, Y0
-	VPXOR        table30<>+0(SB), Y0, Y0
+	VPXOR        table31<>+0(SB), Y0, Y0
 	VEXTRACTI128 $0x01, Y0, X1
 	VMOVQ        X0, (AX)
 	ADDQ         CX, AX
@@ -122786,155 +123925,155 @@ TEXT ·inverseDCTSIMD(SB), NOSPLIT, $0-40
 	VZEROUPPER
 	RET
 
-DATA table16<>+0(SB)/4, $0xffffe333
-DATA table16<>+4(SB)/4, $0xffffe333
-DATA table16<>+8(SB)/4, $0xffffe333
-DATA table16<>+12(SB)/4, $0xffffe333
-DATA table16<>+16(SB)/4, $0xffffe333
-DATA table16<>+20(SB)/4, $0xffffe333
-DATA table16<>+24(SB)/4, $0xffffe333
-DATA table16<>+28(SB)/4, $0xffffe333
-GLOBL table16<>(SB), RODATA|NOPTR, $32
-
-DATA table17<>+0(SB)/4, $0xffffadfd
-DATA table17<>+4(SB)/4, $0xffffadfd
-DATA table17<>+8(SB)/4, $0xffffadfd
-DATA table17<>+12(SB)/4, $0xffffadfd
-DATA table17<>+16(SB)/4, $0xffffadfd
-DATA table17<>+20(SB)/4, $0xffffadfd
-DATA table17<>+24(SB)/4, $0xffffadfd
-DATA table17<>+28(SB)/4, $0xffffadfd
+DATA table17<>+0(SB)/4, $0xffffe333
+DATA table17<>+4(SB)/4, $0xffffe333
+DATA table17<>+8(SB)/4, $0xffffe333
+DATA table17<>+12(SB)/4, $0xffffe333
+DATA table17<>+16(SB)/4, $0xffffe333
+DATA table17<>+20(SB)/4, $0xffffe333
+DATA table17<>+24(SB)/4, $0xffffe333
+DATA table17<>+28(SB)/4, $0xffffe333
 GLOBL table17<>(SB), RODATA|NOPTR, $32
 
-DATA table18<>+0(SB)/4, $0x000025a1
-DATA table18<>+4(SB)/4, $0x000025a1
-DATA table18<>+8(SB)/4, $0x000025a1
-DATA table18<>+12(SB)/4, $0x000025a1
-DATA table18<>+16(SB)/4, $0x000025a1
-DATA table18<>+20(SB)/4, $0x000025a1
-DATA table18<>+24(SB)/4, $0x000025a1
-DATA table18<>+28(SB)/4, $0x000025a1
+DATA table18<>+0(SB)/4, $0xffffadfd
+DATA table18<>+4(SB)/4, $0xffffadfd
+DATA table18<>+8(SB)/4, $0xffffadfd
+DATA table18<>+12(SB)/4, $0xffffadfd
+DATA table18<>+16(SB)/4, $0xffffadfd
+DATA table18<>+20(SB)/4, $0xffffadfd
+DATA table18<>+24(SB)/4, $0xffffadfd
+DATA table18<>+28(SB)/4, $0xffffadfd
 GLOBL table18<>(SB), RODATA|NOPTR, $32
 
-DATA table19<>+0(SB)/4, $0x00003ec5
-DATA table19<>+4(SB)/4, $0x00003ec5
-DATA table19<>+8(SB)/4, $0x00003ec5
-DATA table19<>+12(SB)/4, $0x00003ec5
-DATA table19<>+16(SB)/4, $0x00003ec5
-DATA table19<>+20(SB)/4, $0x00003ec5
-DATA table19<>+24(SB)/4, $0x00003ec5
-DATA table19<>+28(SB)/4, $0x00003ec5
+DATA table19<>+0(SB)/4, $0x000025a1
+DATA table19<>+4(SB)/4, $0x000025a1
+DATA table19<>+8(SB)/4, $0x000025a1
+DATA table19<>+12(SB)/4, $0x000025a1
+DATA table19<>+16(SB)/4, $0x000025a1
+DATA table19<>+20(SB)/4, $0x000025a1
+DATA table19<>+24(SB)/4, $0x000025a1
+DATA table19<>+28(SB)/4, $0x000025a1
 GLOBL table19<>(SB), RODATA|NOPTR, $32
 
-DATA table20<>+0(SB)/4, $0x00000c7c
-DATA table20<>+4(SB)/4, $0x00000c7c
-DATA table20<>+8(SB)/4, $0x00000c7c
-DATA table20<>+12(SB)/4, $0x00000c7c
-DATA table20<>+16(SB)/4, $0x00000c7c
-DATA table20<>+20(SB)/4, $0x00000c7c
-DATA table20<>+24(SB)/4, $0x00000c7c
-DATA table20<>+28(SB)/4, $0x00000c7c
+DATA table20<>+0(SB)/4, $0x00003ec5
+DATA table20<>+4(SB)/4, $0x00003ec5
+DATA table20<>+8(SB)/4, $0x00003ec5
+DATA table20<>+12(SB)/4, $0x00003ec5
+DATA table20<>+16(SB)/4, $0x00003ec5
+DATA table20<>+20(SB)/4, $0x00003ec5
+DATA table20<>+24(SB)/4, $0x00003ec5
+DATA table20<>+28(SB)/4, $0x00003ec5
 GLOBL table20<>(SB), RODATA|NOPTR, $32
 
-DATA table21<>+0(SB)/4, $0x0000300b
-DATA table21<>+4(SB)/4, $0x0000300b
-DATA table21<>+8(SB)/4, $0x0000300b
-DATA table21<>+12(SB)/4, $0x0000300b
-DATA table21<>+16(SB)/4, $0x0000300b
-DATA table21<>+20(SB)/4, $0x0000300b
-DATA table21<>+24(SB)/4, $0x0000300b
-DATA table21<>+28(SB)/4, $0x0000300b
+DATA table21<>+0(SB)/4, $0x00000c7c
+DATA table21<>+4(SB)/4, $0x00000c7c
+DATA table21<>+8(SB)/4, $0x00000c7c
+DATA table21<>+12(SB)/4, $0x00000c7c
+DATA table21<>+16(SB)/4, $0x00000c7c
+DATA table21<>+20(SB)/4, $0x00000c7c
+DATA table21<>+24(SB)/4, $0x00000c7c
+DATA table21<>+28(SB)/4, $0x00000c7c
 GLOBL table21<>(SB), RODATA|NOPTR, $32
 
-DATA table22<>+0(SB)/4, $0x00006254
-DATA table22<>+4(SB)/4, $0x00006254
-DATA table22<>+8(SB)/4, $0x00006254
-DATA table22<>+12(SB)/4, $0x00006254
-DATA table22<>+16(SB)/4, $0x00006254
-DATA table22<>+20(SB)/4, $0x00006254
-DATA table22<>+24(SB)/4, $0x00006254
-DATA table22<>+28(SB)/4, $0x00006254
+DATA table22<>+0(SB)/4, $0x0000300b
+DATA table22<>+4(SB)/4, $0x0000300b
+DATA table22<>+8(SB)/4, $0x0000300b
+DATA table22<>+12(SB)/4, $0x0000300b
+DATA table22<>+16(SB)/4, $0x0000300b
+DATA table22<>+20(SB)/4, $0x0000300b
+DATA table22<>+24(SB)/4, $0x0000300b
+DATA table22<>+28(SB)/4, $0x0000300b
 GLOBL table22<>(SB), RODATA|NOPTR, $32
 
-DATA table23<>+0(SB)/4, $0x000041b3
-DATA table23<>+4(SB)/4, $0x000041b3
-DATA table23<>+8(SB)/4, $0x000041b3
-DATA table23<>+12(SB)/4, $0x000041b3
-DATA table23<>+16(SB)/4, $0x000041b3
-DATA table23<>+20(SB)/4, $0x000041b3
-DATA table23<>+24(SB)/4, $0x000041b3
-DATA table23<>+28(SB)/4, $0x000041b3
+DATA table23<>+0(SB)/4, $0x00006254
+DATA table23<>+4(SB)/4, $0x00006254
+DATA table23<>+8(SB)/4, $0x00006254
+DATA table23<>+12(SB)/4, $0x00006254
+DATA table23<>+16(SB)/4, $0x00006254
+DATA table23<>+20(SB)/4, $0x00006254
+DATA table23<>+24(SB)/4, $0x00006254
+DATA table23<>+28(SB)/4, $0x00006254
 GLOBL table23<>(SB), RODATA|NOPTR, $32
 
-DATA table24<>+0(SB)/4, $0x0000098e
-DATA table24<>+4(SB)/4, $0x0000098e
-DATA table24<>+8(SB)/4, $0x0000098e
-DATA table24<>+12(SB)/4, $0x0000098e
-DATA table24<>+16(SB)/4, $0x0000098e
-DATA table24<>+20(SB)/4, $0x0000098e
-DATA table24<>+24(SB)/4, $0x0000098e
-DATA table24<>+28(SB)/4, $0x0000098e
+DATA table24<>+0(SB)/4, $0x000041b3
+DATA table24<>+4(SB)/4, $0x000041b3
+DATA table24<>+8(SB)/4, $0x000041b3
+DATA table24<>+12(SB)/4, $0x000041b3
+DATA table24<>+16(SB)/4, $0x000041b3
+DATA table24<>+20(SB)/4, $0x000041b3
+DATA table24<>+24(SB)/4, $0x000041b3
+DATA table24<>+28(SB)/4, $0x000041b3
 GLOBL table24<>(SB), RODATA|NOPTR, $32
 
-DATA table25<>+0(SB)/4, $0x00001151
-DATA table25<>+4(SB)/4, $0x00001151
-DATA table25<>+8(SB)/4, $0x00001151
-DATA table25<>+12(SB)/4, $0x00001151
-DATA table25<>+16(SB)/4, $0x00001151
-DATA table25<>+20(SB)/4, $0x00001151
-DATA table25<>+24(SB)/4, $0x00001151
-DATA table25<>+28(SB)/4, $0x00001151
+DATA table25<>+0(SB)/4, $0x0000098e
+DATA table25<>+4(SB)/4, $0x0000098e
+DATA table25<>+8(SB)/4, $0x0000098e
+DATA table25<>+12(SB)/4, $0x0000098e
+DATA table25<>+16(SB)/4, $0x0000098e
+DATA table25<>+20(SB)/4, $0x0000098e
+DATA table25<>+24(SB)/4, $0x0000098e
+DATA table25<>+28(SB)/4, $0x0000098e
 GLOBL table25<>(SB), RODATA|NOPTR, $32
 
-DATA table26<>+0(SB)/4, $0x00000400
-DATA table26<>+4(SB)/4, $0x00000400
-DATA table26<>+8(SB)/4, $0x00000400
-DATA table26<>+12(SB)/4, $0x00000400
-DATA table26<>+16(SB)/4, $0x00000400
-DATA table26<>+20(SB)/4, $0x00000400
-DATA table26<>+24(SB)/4, $0x00000400
-DATA table26<>+28(SB)/4, $0x00000400
+DATA table26<>+0(SB)/4, $0x00001151
+DATA table26<>+4(SB)/4, $0x00001151
+DATA table26<>+8(SB)/4, $0x00001151
+DATA table26<>+12(SB)/4, $0x00001151
+DATA table26<>+16(SB)/4, $0x00001151
+DATA table26<>+20(SB)/4, $0x00001151
+DATA table26<>+24(SB)/4, $0x00001151
+DATA table26<>+28(SB)/4, $0x00001151
 GLOBL table26<>(SB), RODATA|NOPTR, $32
 
-DATA table27<>+0(SB)/4, $0x00003b21
-DATA table27<>+4(SB)/4, $0x00003b21
-DATA table27<>+8(SB)/4, $0x00003b21
-DATA table27<>+12(SB)/4, $0x00003b21
-DATA table27<>+16(SB)/4, $0x00003b21
-DATA table27<>+20(SB)/4, $0x00003b21
-DATA table27<>+24(SB)/4, $0x00003b21
-DATA table27<>+28(SB)/4, $0x00003b21
+DATA table27<>+0(SB)/4, $0x00000400
+DATA table27<>+4(SB)/4, $0x00000400
+DATA table27<>+8(SB)/4, $0x00000400
+DATA table27<>+12(SB)/4, $0x00000400
+DATA table27<>+16(SB)/4, $0x00000400
+DATA table27<>+20(SB)/4, $0x00000400
+DATA table27<>+24(SB)/4, $0x00000400
+DATA table27<>+28(SB)/4, $0x00000400
 GLOBL table27<>(SB), RODATA|NOPTR, $32
 
-DATA table28<>+0(SB)/4, $0x0000187e
-DATA table28<>+4(SB)/4, $0x0000187e
-DATA table28<>+8(SB)/4, $0x0000187e
-DATA table28<>+12(SB)/4, $0x0000187e
-DATA table28<>+16(SB)/4, $0x0000187e
-DATA table28<>+20(SB)/4, $0x0000187e
-DATA table28<>+24(SB)/4, $0x0000187e
-DATA table28<>+28(SB)/4, $0x0000187e
+DATA table28<>+0(SB)/4, $0x00003b21
+DATA table28<>+4(SB)/4, $0x00003b21
+DATA table28<>+8(SB)/4, $0x00003b21
+DATA table28<>+12(SB)/4, $0x00003b21
+DATA table28<>+16(SB)/4, $0x00003b21
+DATA table28<>+20(SB)/4, $0x00003b21
+DATA table28<>+24(SB)/4, $0x00003b21
+DATA table28<>+28(SB)/4, $0x00003b21
 GLOBL table28<>(SB), RODATA|NOPTR, $32
 
-DATA table29<>+0(SB)/4, $0x00020000
-DATA table29<>+4(SB)/4, $0x00020000
-DATA table29<>+8(SB)/4, $0x00020000
-DATA table29<>+12(SB)/4, $0x00020000
-DATA table29<>+16(SB)/4, $0x00020000
-DATA table29<>+20(SB)/4, $0x00020000
-DATA table29<>+24(SB)/4, $0x00020000
-DATA table29<>+28(SB)/4, $0x00020000
+DATA table29<>+0(SB)/4, $0x0000187e
+DATA table29<>+4(SB)/4, $0x0000187e
+DATA table29<>+8(SB)/4, $0x0000187e
+DATA table29<>+12(SB)/4, $0x0000187e
+DATA table29<>+16(SB)/4, $0x0000187e
+DATA table29<>+20(SB)/4, $0x0000187e
+DATA table29<>+24(SB)/4, $0x0000187e
+DATA table29<>+28(SB)/4, $0x0000187e
 GLOBL table29<>(SB), RODATA|NOPTR, $32
 
-DATA table30<>+0(SB)/4, $0x80808080
-DATA table30<>+4(SB)/4, $0x80808080
-DATA table30<>+8(SB)/4, $0x80808080
-DATA table30<>+12(SB)/4, $0x80808080
-DATA table30<>+16(SB)/4, $0x80808080
-DATA table30<>+20(SB)/4, $0x80808080
-DATA table30<>+24(SB)/4, $0x80808080
-DATA table30<>+28(SB)/4, $0x80808080
+DATA table30<>+0(SB)/4, $0x00020000
+DATA table30<>+4(SB)/4, $0x00020000
+DATA table30<>+8(SB)/4, $0x00020000
+DATA table30<>+12(SB)/4, $0x00020000
+DATA table30<>+16(SB)/4, $0x00020000
+DATA table30<>+20(SB)/4, $0x00020000
+DATA table30<>+24(SB)/4, $0x00020000
+DATA table30<>+28(SB)/4, $0x00020000
 GLOBL table30<>(SB), RODATA|NOPTR, $32
+
+DATA table31<>+0(SB)/4, $0x80808080
+DATA table31<>+4(SB)/4, $0x80808080
+DATA table31<>+8(SB)/4, $0x80808080
+DATA table31<>+12(SB)/4, $0x80808080
+DATA table31<>+16(SB)/4, $0x80808080
+DATA table31<>+20(SB)/4, $0x80808080
+DATA table31<>+24(SB)/4, $0x80808080
+DATA table31<>+28(SB)/4, $0x80808080
+GLOBL table31<>(SB), RODATA|NOPTR, $32
 
 // func doubleChromaSIMD(out []uint8, near []uint8, far []uint8)
 // Requires: AVX, AVX2
@@ -122949,19 +124088,19 @@ TEXT ·doubleChromaSIMD(SB), NOSPLIT, $0-72
 loop:
 	VPMOVZXBW (CX), Y0
 	VPMOVZXBW (DX), Y1
-	VPMULLW   table31<>+0(SB), Y0, Y0
+	VPMULLW   table32<>+0(SB), Y0, Y0
 	VPADDW    Y1, Y0, Y0
 	VPMOVZXBW 1(CX), Y1
 	VPMOVZXBW 1(DX), Y2
-	VPMULLW   table31<>+0(SB), Y1, Y1
+	VPMULLW   table32<>+0(SB), Y1, Y1
 	VPADDW    Y2, Y1, Y1
-	VPMULLW   table31<>+0(SB), Y0, Y2
+	VPMULLW   table32<>+0(SB), Y0, Y2
 	VPADDW    Y1, Y2, Y2
-	VPADDW    table32<>+0(SB), Y2, Y2
+	VPADDW    table33<>+0(SB), Y2, Y2
 	VPSRLW    $0x04, Y2, Y2
-	VPMULLW   table31<>+0(SB), Y1, Y1
+	VPMULLW   table32<>+0(SB), Y1, Y1
 	VPADDW    Y0, Y1, Y0
-	VPADDW    table33<>+0(SB), Y0, Y0
+	VPADDW    table34<>+0(SB), Y0, Y0
 	VPSRLW    $0x04, Y0, Y0
 	VPSLLW    $0x08, Y0, Y0
 	VORPS     Y2, Y0, Y0
@@ -122976,35 +124115,35 @@ end:
 	VZEROUPPER
 	RET
 
-DATA table31<>+0(SB)/4, $0x00030003
-DATA table31<>+4(SB)/4, $0x00030003
-DATA table31<>+8(SB)/4, $0x00030003
-DATA table31<>+12(SB)/4, $0x00030003
-DATA table31<>+16(SB)/4, $0x00030003
-DATA table31<>+20(SB)/4, $0x00030003
-DATA table31<>+24(SB)/4, $0x00030003
-DATA table31<>+28(SB)/4, $0x00030003
-GLOBL table31<>(SB), RODATA|NOPTR, $32
-
-DATA table32<>+0(SB)/4, $0x00070007
-DATA table32<>+4(SB)/4, $0x00070007
-DATA table32<>+8(SB)/4, $0x00070007
-DATA table32<>+12(SB)/4, $0x00070007
-DATA table32<>+16(SB)/4, $0x00070007
-DATA table32<>+20(SB)/4, $0x00070007
-DATA table32<>+24(SB)/4, $0x00070007
-DATA table32<>+28(SB)/4, $0x00070007
+DATA table32<>+0(SB)/4, $0x00030003
+DATA table32<>+4(SB)/4, $0x00030003
+DATA table32<>+8(SB)/4, $0x00030003
+DATA table32<>+12(SB)/4, $0x00030003
+DATA table32<>+16(SB)/4, $0x00030003
+DATA table32<>+20(SB)/4, $0x00030003
+DATA table32<>+24(SB)/4, $0x00030003
+DATA table32<>+28(SB)/4, $0x00030003
 GLOBL table32<>(SB), RODATA|NOPTR, $32
 
-DATA table33<>+0(SB)/4, $0x00080008
-DATA table33<>+4(SB)/4, $0x00080008
-DATA table33<>+8(SB)/4, $0x00080008
-DATA table33<>+12(SB)/4, $0x00080008
-DATA table33<>+16(SB)/4, $0x00080008
-DATA table33<>+20(SB)/4, $0x00080008
-DATA table33<>+24(SB)/4, $0x00080008
-DATA table33<>+28(SB)/4, $0x00080008
+DATA table33<>+0(SB)/4, $0x00070007
+DATA table33<>+4(SB)/4, $0x00070007
+DATA table33<>+8(SB)/4, $0x00070007
+DATA table33<>+12(SB)/4, $0x00070007
+DATA table33<>+16(SB)/4, $0x00070007
+DATA table33<>+20(SB)/4, $0x00070007
+DATA table33<>+24(SB)/4, $0x00070007
+DATA table33<>+28(SB)/4, $0x00070007
 GLOBL table33<>(SB), RODATA|NOPTR, $32
+
+DATA table34<>+0(SB)/4, $0x00080008
+DATA table34<>+4(SB)/4, $0x00080008
+DATA table34<>+8(SB)/4, $0x00080008
+DATA table34<>+12(SB)/4, $0x00080008
+DATA table34<>+16(SB)/4, $0x00080008
+DATA table34<>+20(SB)/4, $0x00080008
+DATA table34<>+24(SB)/4, $0x00080008
+DATA table34<>+28(SB)/4, $0x00080008
+GLOBL table34<>(SB), RODATA|NOPTR, $32
 
 DATA interleave<>+0(SB)/1, $0x00
 DATA interleave<>+1(SB)/1, $0x04
@@ -123039,21 +124178,21 @@ TEXT ·fromYCbCrSIMD(SB), NOSPLIT, $0-96
 loop:
 	VPMOVZXBD    (CX), Y1
 	VPMOVZXBD    (DX), Y2
-	VPSUBD       table34<>+0(SB), Y2, Y2
+	VPSUBD       table35<>+0(SB), Y2, Y2
 	VPMOVZXBD    (BX), Y3
-	VPSUBD       table34<>+0(SB), Y3, Y3
-	VPMULLD      table35<>+0(SB), Y3, Y4
-	VPADDD       table36<>+0(SB), Y4, Y4
+	VPSUBD       table35<>+0(SB), Y3, Y3
+	VPMULLD      table36<>+0(SB), Y3, Y4
+	VPADDD       table37<>+0(SB), Y4, Y4
 	VPSRAD       $0x10, Y4, Y4
 	VPADDD       Y4, Y1, Y4
-	VPMULLD      table37<>+0(SB), Y2, Y5
-	VPMULLD      table38<>+0(SB), Y3, Y3
+	VPMULLD      table38<>+0(SB), Y2, Y5
+	VPMULLD      table39<>+0(SB), Y3, Y3
 	VPADDD       Y3, Y5, Y3
-	VPADDD       table36<>+0(SB), Y3, Y3
+	VPADDD       table37<>+0(SB), Y3, Y3
 	VPSRAD       $0x10, Y3, Y3
 	VPADDD       Y3, Y1, Y3
-	VPMULLD      table39<>+0(SB), Y2, Y2
-	VPADDD       table36<>+0(SB), Y2, Y2
+	VPMULLD      table40<>+0(SB), Y2, Y2
+	VPADDD       table37<>+0(SB), Y2, Y2
 	VPSRAD       $0x10, Y2, Y2
 	VPADDD       Y2, Y1, Y1
 	VPACKSSDW    Y1, Y1, Y1
@@ -123075,65 +124214,65 @@ end:
 	VZEROUPPER
 	RET
 
-DATA table34<>+0(SB)/4, $0x00000080
-DATA table34<>+4(SB)/4, $0x00000080
-DATA table34<>+8(SB)/4, $0x00000080
-DATA table34<>+12(SB)/4, $0x00000080
-DATA table34<>+16(SB)/4, $0x00000080
-DATA table34<>+20(SB)/4, $0x00000080
-DATA table34<>+24(SB)/4, $0x00000080
-DATA table34<>+28(SB)/4, $0x00000080
-GLOBL table34<>(SB), RODATA|NOPTR, $32
-
-DATA table35<>+0(SB)/4, $0x000166e9
-DATA table35<>+4(SB)/4, $0x000166e9
-DATA table35<>+8(SB)/4, $0x000166e9
-DATA table35<>+12(SB)/4, $0x000166e9
-DATA table35<>+16(SB)/4, $0x000166e9
-DATA table35<>+20(SB)/4, $0x000166e9
-DATA table35<>+24(SB)/4, $0x000166e9
-DATA table35<>+28(SB)/4, $0x000166e9
+DATA table35<>+0(SB)/4, $0x00000080
+DATA table35<>+4(SB)/4, $0x00000080
+DATA table35<>+8(SB)/4, $0x00000080
+DATA table35<>+12(SB)/4, $0x00000080
+DATA table35<>+16(SB)/4, $0x00000080
+DATA table35<>+20(SB)/4, $0x00000080
+DATA table35<>+24(SB)/4, $0x00000080
+DATA table35<>+28(SB)/4, $0x00000080
 GLOBL table35<>(SB), RODATA|NOPTR, $32
 
-DATA table36<>+0(SB)/4, $0x00008000
-DATA table36<>+4(SB)/4, $0x00008000
-DATA table36<>+8(SB)/4, $0x00008000
-DATA table36<>+12(SB)/4, $0x00008000
-DATA table36<>+16(SB)/4, $0x00008000
-DATA table36<>+20(SB)/4, $0x00008000
-DATA table36<>+24(SB)/4, $0x00008000
-DATA table36<>+28(SB)/4, $0x00008000
+DATA table36<>+0(SB)/4, $0x000166e9
+DATA table36<>+4(SB)/4, $0x000166e9
+DATA table36<>+8(SB)/4, $0x000166e9
+DATA table36<>+12(SB)/4, $0x000166e9
+DATA table36<>+16(SB)/4, $0x000166e9
+DATA table36<>+20(SB)/4, $0x000166e9
+DATA table36<>+24(SB)/4, $0x000166e9
+DATA table36<>+28(SB)/4, $0x000166e9
 GLOBL table36<>(SB), RODATA|NOPTR, $32
 
-DATA table37<>+0(SB)/4, $0xffffa7e6
-DATA table37<>+4(SB)/4, $0xffffa7e6
-DATA table37<>+8(SB)/4, $0xffffa7e6
-DATA table37<>+12(SB)/4, $0xffffa7e6
-DATA table37<>+16(SB)/4, $0xffffa7e6
-DATA table37<>+20(SB)/4, $0xffffa7e6
-DATA table37<>+24(SB)/4, $0xffffa7e6
-DATA table37<>+28(SB)/4, $0xffffa7e6
+DATA table37<>+0(SB)/4, $0x00008000
+DATA table37<>+4(SB)/4, $0x00008000
+DATA table37<>+8(SB)/4, $0x00008000
+DATA table37<>+12(SB)/4, $0x00008000
+DATA table37<>+16(SB)/4, $0x00008000
+DATA table37<>+20(SB)/4, $0x00008000
+DATA table37<>+24(SB)/4, $0x00008000
+DATA table37<>+28(SB)/4, $0x00008000
 GLOBL table37<>(SB), RODATA|NOPTR, $32
 
-DATA table38<>+0(SB)/4, $0xffff492e
-DATA table38<>+4(SB)/4, $0xffff492e
-DATA table38<>+8(SB)/4, $0xffff492e
-DATA table38<>+12(SB)/4, $0xffff492e
-DATA table38<>+16(SB)/4, $0xffff492e
-DATA table38<>+20(SB)/4, $0xffff492e
-DATA table38<>+24(SB)/4, $0xffff492e
-DATA table38<>+28(SB)/4, $0xffff492e
+DATA table38<>+0(SB)/4, $0xffffa7e6
+DATA table38<>+4(SB)/4, $0xffffa7e6
+DATA table38<>+8(SB)/4, $0xffffa7e6
+DATA table38<>+12(SB)/4, $0xffffa7e6
+DATA table38<>+16(SB)/4, $0xffffa7e6
+DATA table38<>+20(SB)/4, $0xffffa7e6
+DATA table38<>+24(SB)/4, $0xffffa7e6
+DATA table38<>+28(SB)/4, $0xffffa7e6
 GLOBL table38<>(SB), RODATA|NOPTR, $32
 
-DATA table39<>+0(SB)/4, $0x0001c5a2
-DATA table39<>+4(SB)/4, $0x0001c5a2
-DATA table39<>+8(SB)/4, $0x0001c5a2
-DATA table39<>+12(SB)/4, $0x0001c5a2
-DATA table39<>+16(SB)/4, $0x0001c5a2
-DATA table39<>+20(SB)/4, $0x0001c5a2
-DATA table39<>+24(SB)/4, $0x0001c5a2
-DATA table39<>+28(SB)/4, $0x0001c5a2
+DATA table39<>+0(SB)/4, $0xffff492e
+DATA table39<>+4(SB)/4, $0xffff492e
+DATA table39<>+8(SB)/4, $0xffff492e
+DATA table39<>+12(SB)/4, $0xffff492e
+DATA table39<>+16(SB)/4, $0xffff492e
+DATA table39<>+20(SB)/4, $0xffff492e
+DATA table39<>+24(SB)/4, $0xffff492e
+DATA table39<>+28(SB)/4, $0xffff492e
 GLOBL table39<>(SB), RODATA|NOPTR, $32
+
+DATA table40<>+0(SB)/4, $0x0001c5a2
+DATA table40<>+4(SB)/4, $0x0001c5a2
+DATA table40<>+8(SB)/4, $0x0001c5a2
+DATA table40<>+12(SB)/4, $0x0001c5a2
+DATA table40<>+16(SB)/4, $0x0001c5a2
+DATA table40<>+20(SB)/4, $0x0001c5a2
+DATA table40<>+24(SB)/4, $0x0001c5a2
+DATA table40<>+28(SB)/4, $0x0001c5a2
+GLOBL table40<>(SB), RODATA|NOPTR, $32
 
 // func multiplyRowSIMD(x []float32, panels []float32, shift []float32, old []float32, y []float32, act uint8)
 // Requires: AVX, FMA3

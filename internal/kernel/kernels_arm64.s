@@ -518,185 +518,195 @@ DATA table15<>+24(SB)/4, $0x437f0000
 DATA table15<>+28(SB)/4, $0x437f0000
 GLOBL table15<>(SB), RODATA|NOPTR, $32
 
-DATA table16<>+0(SB)/4, $0xffffe333
-DATA table16<>+4(SB)/4, $0xffffe333
-DATA table16<>+8(SB)/4, $0xffffe333
-DATA table16<>+12(SB)/4, $0xffffe333
-DATA table16<>+16(SB)/4, $0xffffe333
-DATA table16<>+20(SB)/4, $0xffffe333
-DATA table16<>+24(SB)/4, $0xffffe333
-DATA table16<>+28(SB)/4, $0xffffe333
+DATA table16<>+0(SB)/4, $0x3e800000
+DATA table16<>+4(SB)/4, $0x3e800000
+DATA table16<>+8(SB)/4, $0x3e800000
+DATA table16<>+12(SB)/4, $0x3e800000
+DATA table16<>+16(SB)/4, $0x3e800000
+DATA table16<>+20(SB)/4, $0x3e800000
+DATA table16<>+24(SB)/4, $0x3e800000
+DATA table16<>+28(SB)/4, $0x3e800000
 GLOBL table16<>(SB), RODATA|NOPTR, $32
 
-DATA table17<>+0(SB)/4, $0xffffadfd
-DATA table17<>+4(SB)/4, $0xffffadfd
-DATA table17<>+8(SB)/4, $0xffffadfd
-DATA table17<>+12(SB)/4, $0xffffadfd
-DATA table17<>+16(SB)/4, $0xffffadfd
-DATA table17<>+20(SB)/4, $0xffffadfd
-DATA table17<>+24(SB)/4, $0xffffadfd
-DATA table17<>+28(SB)/4, $0xffffadfd
+DATA table17<>+0(SB)/4, $0xffffe333
+DATA table17<>+4(SB)/4, $0xffffe333
+DATA table17<>+8(SB)/4, $0xffffe333
+DATA table17<>+12(SB)/4, $0xffffe333
+DATA table17<>+16(SB)/4, $0xffffe333
+DATA table17<>+20(SB)/4, $0xffffe333
+DATA table17<>+24(SB)/4, $0xffffe333
+DATA table17<>+28(SB)/4, $0xffffe333
 GLOBL table17<>(SB), RODATA|NOPTR, $32
 
-DATA table18<>+0(SB)/4, $0x000025a1
-DATA table18<>+4(SB)/4, $0x000025a1
-DATA table18<>+8(SB)/4, $0x000025a1
-DATA table18<>+12(SB)/4, $0x000025a1
-DATA table18<>+16(SB)/4, $0x000025a1
-DATA table18<>+20(SB)/4, $0x000025a1
-DATA table18<>+24(SB)/4, $0x000025a1
-DATA table18<>+28(SB)/4, $0x000025a1
+DATA table18<>+0(SB)/4, $0xffffadfd
+DATA table18<>+4(SB)/4, $0xffffadfd
+DATA table18<>+8(SB)/4, $0xffffadfd
+DATA table18<>+12(SB)/4, $0xffffadfd
+DATA table18<>+16(SB)/4, $0xffffadfd
+DATA table18<>+20(SB)/4, $0xffffadfd
+DATA table18<>+24(SB)/4, $0xffffadfd
+DATA table18<>+28(SB)/4, $0xffffadfd
 GLOBL table18<>(SB), RODATA|NOPTR, $32
 
-DATA table19<>+0(SB)/4, $0x00003ec5
-DATA table19<>+4(SB)/4, $0x00003ec5
-DATA table19<>+8(SB)/4, $0x00003ec5
-DATA table19<>+12(SB)/4, $0x00003ec5
-DATA table19<>+16(SB)/4, $0x00003ec5
-DATA table19<>+20(SB)/4, $0x00003ec5
-DATA table19<>+24(SB)/4, $0x00003ec5
-DATA table19<>+28(SB)/4, $0x00003ec5
+DATA table19<>+0(SB)/4, $0x000025a1
+DATA table19<>+4(SB)/4, $0x000025a1
+DATA table19<>+8(SB)/4, $0x000025a1
+DATA table19<>+12(SB)/4, $0x000025a1
+DATA table19<>+16(SB)/4, $0x000025a1
+DATA table19<>+20(SB)/4, $0x000025a1
+DATA table19<>+24(SB)/4, $0x000025a1
+DATA table19<>+28(SB)/4, $0x000025a1
 GLOBL table19<>(SB), RODATA|NOPTR, $32
 
-DATA table20<>+0(SB)/4, $0x00000c7c
-DATA table20<>+4(SB)/4, $0x00000c7c
-DATA table20<>+8(SB)/4, $0x00000c7c
-DATA table20<>+12(SB)/4, $0x00000c7c
-DATA table20<>+16(SB)/4, $0x00000c7c
-DATA table20<>+20(SB)/4, $0x00000c7c
-DATA table20<>+24(SB)/4, $0x00000c7c
-DATA table20<>+28(SB)/4, $0x00000c7c
+DATA table20<>+0(SB)/4, $0x00003ec5
+DATA table20<>+4(SB)/4, $0x00003ec5
+DATA table20<>+8(SB)/4, $0x00003ec5
+DATA table20<>+12(SB)/4, $0x00003ec5
+DATA table20<>+16(SB)/4, $0x00003ec5
+DATA table20<>+20(SB)/4, $0x00003ec5
+DATA table20<>+24(SB)/4, $0x00003ec5
+DATA table20<>+28(SB)/4, $0x00003ec5
 GLOBL table20<>(SB), RODATA|NOPTR, $32
 
-DATA table21<>+0(SB)/4, $0x0000300b
-DATA table21<>+4(SB)/4, $0x0000300b
-DATA table21<>+8(SB)/4, $0x0000300b
-DATA table21<>+12(SB)/4, $0x0000300b
-DATA table21<>+16(SB)/4, $0x0000300b
-DATA table21<>+20(SB)/4, $0x0000300b
-DATA table21<>+24(SB)/4, $0x0000300b
-DATA table21<>+28(SB)/4, $0x0000300b
+DATA table21<>+0(SB)/4, $0x00000c7c
+DATA table21<>+4(SB)/4, $0x00000c7c
+DATA table21<>+8(SB)/4, $0x00000c7c
+DATA table21<>+12(SB)/4, $0x00000c7c
+DATA table21<>+16(SB)/4, $0x00000c7c
+DATA table21<>+20(SB)/4, $0x00000c7c
+DATA table21<>+24(SB)/4, $0x00000c7c
+DATA table21<>+28(SB)/4, $0x00000c7c
 GLOBL table21<>(SB), RODATA|NOPTR, $32
 
-DATA table22<>+0(SB)/4, $0x00006254
-DATA table22<>+4(SB)/4, $0x00006254
-DATA table22<>+8(SB)/4, $0x00006254
-DATA table22<>+12(SB)/4, $0x00006254
-DATA table22<>+16(SB)/4, $0x00006254
-DATA table22<>+20(SB)/4, $0x00006254
-DATA table22<>+24(SB)/4, $0x00006254
-DATA table22<>+28(SB)/4, $0x00006254
+DATA table22<>+0(SB)/4, $0x0000300b
+DATA table22<>+4(SB)/4, $0x0000300b
+DATA table22<>+8(SB)/4, $0x0000300b
+DATA table22<>+12(SB)/4, $0x0000300b
+DATA table22<>+16(SB)/4, $0x0000300b
+DATA table22<>+20(SB)/4, $0x0000300b
+DATA table22<>+24(SB)/4, $0x0000300b
+DATA table22<>+28(SB)/4, $0x0000300b
 GLOBL table22<>(SB), RODATA|NOPTR, $32
 
-DATA table23<>+0(SB)/4, $0x000041b3
-DATA table23<>+4(SB)/4, $0x000041b3
-DATA table23<>+8(SB)/4, $0x000041b3
-DATA table23<>+12(SB)/4, $0x000041b3
-DATA table23<>+16(SB)/4, $0x000041b3
-DATA table23<>+20(SB)/4, $0x000041b3
-DATA table23<>+24(SB)/4, $0x000041b3
-DATA table23<>+28(SB)/4, $0x000041b3
+DATA table23<>+0(SB)/4, $0x00006254
+DATA table23<>+4(SB)/4, $0x00006254
+DATA table23<>+8(SB)/4, $0x00006254
+DATA table23<>+12(SB)/4, $0x00006254
+DATA table23<>+16(SB)/4, $0x00006254
+DATA table23<>+20(SB)/4, $0x00006254
+DATA table23<>+24(SB)/4, $0x00006254
+DATA table23<>+28(SB)/4, $0x00006254
 GLOBL table23<>(SB), RODATA|NOPTR, $32
 
-DATA table24<>+0(SB)/4, $0x0000098e
-DATA table24<>+4(SB)/4, $0x0000098e
-DATA table24<>+8(SB)/4, $0x0000098e
-DATA table24<>+12(SB)/4, $0x0000098e
-DATA table24<>+16(SB)/4, $0x0000098e
-DATA table24<>+20(SB)/4, $0x0000098e
-DATA table24<>+24(SB)/4, $0x0000098e
-DATA table24<>+28(SB)/4, $0x0000098e
+DATA table24<>+0(SB)/4, $0x000041b3
+DATA table24<>+4(SB)/4, $0x000041b3
+DATA table24<>+8(SB)/4, $0x000041b3
+DATA table24<>+12(SB)/4, $0x000041b3
+DATA table24<>+16(SB)/4, $0x000041b3
+DATA table24<>+20(SB)/4, $0x000041b3
+DATA table24<>+24(SB)/4, $0x000041b3
+DATA table24<>+28(SB)/4, $0x000041b3
 GLOBL table24<>(SB), RODATA|NOPTR, $32
 
-DATA table25<>+0(SB)/4, $0x00001151
-DATA table25<>+4(SB)/4, $0x00001151
-DATA table25<>+8(SB)/4, $0x00001151
-DATA table25<>+12(SB)/4, $0x00001151
-DATA table25<>+16(SB)/4, $0x00001151
-DATA table25<>+20(SB)/4, $0x00001151
-DATA table25<>+24(SB)/4, $0x00001151
-DATA table25<>+28(SB)/4, $0x00001151
+DATA table25<>+0(SB)/4, $0x0000098e
+DATA table25<>+4(SB)/4, $0x0000098e
+DATA table25<>+8(SB)/4, $0x0000098e
+DATA table25<>+12(SB)/4, $0x0000098e
+DATA table25<>+16(SB)/4, $0x0000098e
+DATA table25<>+20(SB)/4, $0x0000098e
+DATA table25<>+24(SB)/4, $0x0000098e
+DATA table25<>+28(SB)/4, $0x0000098e
 GLOBL table25<>(SB), RODATA|NOPTR, $32
 
-DATA table26<>+0(SB)/4, $0x00000400
-DATA table26<>+4(SB)/4, $0x00000400
-DATA table26<>+8(SB)/4, $0x00000400
-DATA table26<>+12(SB)/4, $0x00000400
-DATA table26<>+16(SB)/4, $0x00000400
-DATA table26<>+20(SB)/4, $0x00000400
-DATA table26<>+24(SB)/4, $0x00000400
-DATA table26<>+28(SB)/4, $0x00000400
+DATA table26<>+0(SB)/4, $0x00001151
+DATA table26<>+4(SB)/4, $0x00001151
+DATA table26<>+8(SB)/4, $0x00001151
+DATA table26<>+12(SB)/4, $0x00001151
+DATA table26<>+16(SB)/4, $0x00001151
+DATA table26<>+20(SB)/4, $0x00001151
+DATA table26<>+24(SB)/4, $0x00001151
+DATA table26<>+28(SB)/4, $0x00001151
 GLOBL table26<>(SB), RODATA|NOPTR, $32
 
-DATA table27<>+0(SB)/4, $0x00003b21
-DATA table27<>+4(SB)/4, $0x00003b21
-DATA table27<>+8(SB)/4, $0x00003b21
-DATA table27<>+12(SB)/4, $0x00003b21
-DATA table27<>+16(SB)/4, $0x00003b21
-DATA table27<>+20(SB)/4, $0x00003b21
-DATA table27<>+24(SB)/4, $0x00003b21
-DATA table27<>+28(SB)/4, $0x00003b21
+DATA table27<>+0(SB)/4, $0x00000400
+DATA table27<>+4(SB)/4, $0x00000400
+DATA table27<>+8(SB)/4, $0x00000400
+DATA table27<>+12(SB)/4, $0x00000400
+DATA table27<>+16(SB)/4, $0x00000400
+DATA table27<>+20(SB)/4, $0x00000400
+DATA table27<>+24(SB)/4, $0x00000400
+DATA table27<>+28(SB)/4, $0x00000400
 GLOBL table27<>(SB), RODATA|NOPTR, $32
 
-DATA table28<>+0(SB)/4, $0x0000187e
-DATA table28<>+4(SB)/4, $0x0000187e
-DATA table28<>+8(SB)/4, $0x0000187e
-DATA table28<>+12(SB)/4, $0x0000187e
-DATA table28<>+16(SB)/4, $0x0000187e
-DATA table28<>+20(SB)/4, $0x0000187e
-DATA table28<>+24(SB)/4, $0x0000187e
-DATA table28<>+28(SB)/4, $0x0000187e
+DATA table28<>+0(SB)/4, $0x00003b21
+DATA table28<>+4(SB)/4, $0x00003b21
+DATA table28<>+8(SB)/4, $0x00003b21
+DATA table28<>+12(SB)/4, $0x00003b21
+DATA table28<>+16(SB)/4, $0x00003b21
+DATA table28<>+20(SB)/4, $0x00003b21
+DATA table28<>+24(SB)/4, $0x00003b21
+DATA table28<>+28(SB)/4, $0x00003b21
 GLOBL table28<>(SB), RODATA|NOPTR, $32
 
-DATA table29<>+0(SB)/4, $0x00020000
-DATA table29<>+4(SB)/4, $0x00020000
-DATA table29<>+8(SB)/4, $0x00020000
-DATA table29<>+12(SB)/4, $0x00020000
-DATA table29<>+16(SB)/4, $0x00020000
-DATA table29<>+20(SB)/4, $0x00020000
-DATA table29<>+24(SB)/4, $0x00020000
-DATA table29<>+28(SB)/4, $0x00020000
+DATA table29<>+0(SB)/4, $0x0000187e
+DATA table29<>+4(SB)/4, $0x0000187e
+DATA table29<>+8(SB)/4, $0x0000187e
+DATA table29<>+12(SB)/4, $0x0000187e
+DATA table29<>+16(SB)/4, $0x0000187e
+DATA table29<>+20(SB)/4, $0x0000187e
+DATA table29<>+24(SB)/4, $0x0000187e
+DATA table29<>+28(SB)/4, $0x0000187e
 GLOBL table29<>(SB), RODATA|NOPTR, $32
 
-DATA table30<>+0(SB)/4, $0x80808080
-DATA table30<>+4(SB)/4, $0x80808080
-DATA table30<>+8(SB)/4, $0x80808080
-DATA table30<>+12(SB)/4, $0x80808080
-DATA table30<>+16(SB)/4, $0x80808080
-DATA table30<>+20(SB)/4, $0x80808080
-DATA table30<>+24(SB)/4, $0x80808080
-DATA table30<>+28(SB)/4, $0x80808080
+DATA table30<>+0(SB)/4, $0x00020000
+DATA table30<>+4(SB)/4, $0x00020000
+DATA table30<>+8(SB)/4, $0x00020000
+DATA table30<>+12(SB)/4, $0x00020000
+DATA table30<>+16(SB)/4, $0x00020000
+DATA table30<>+20(SB)/4, $0x00020000
+DATA table30<>+24(SB)/4, $0x00020000
+DATA table30<>+28(SB)/4, $0x00020000
 GLOBL table30<>(SB), RODATA|NOPTR, $32
 
-DATA table31<>+0(SB)/4, $0x00030003
-DATA table31<>+4(SB)/4, $0x00030003
-DATA table31<>+8(SB)/4, $0x00030003
-DATA table31<>+12(SB)/4, $0x00030003
-DATA table31<>+16(SB)/4, $0x00030003
-DATA table31<>+20(SB)/4, $0x00030003
-DATA table31<>+24(SB)/4, $0x00030003
-DATA table31<>+28(SB)/4, $0x00030003
+DATA table31<>+0(SB)/4, $0x80808080
+DATA table31<>+4(SB)/4, $0x80808080
+DATA table31<>+8(SB)/4, $0x80808080
+DATA table31<>+12(SB)/4, $0x80808080
+DATA table31<>+16(SB)/4, $0x80808080
+DATA table31<>+20(SB)/4, $0x80808080
+DATA table31<>+24(SB)/4, $0x80808080
+DATA table31<>+28(SB)/4, $0x80808080
 GLOBL table31<>(SB), RODATA|NOPTR, $32
 
-DATA table32<>+0(SB)/4, $0x00070007
-DATA table32<>+4(SB)/4, $0x00070007
-DATA table32<>+8(SB)/4, $0x00070007
-DATA table32<>+12(SB)/4, $0x00070007
-DATA table32<>+16(SB)/4, $0x00070007
-DATA table32<>+20(SB)/4, $0x00070007
-DATA table32<>+24(SB)/4, $0x00070007
-DATA table32<>+28(SB)/4, $0x00070007
+DATA table32<>+0(SB)/4, $0x00030003
+DATA table32<>+4(SB)/4, $0x00030003
+DATA table32<>+8(SB)/4, $0x00030003
+DATA table32<>+12(SB)/4, $0x00030003
+DATA table32<>+16(SB)/4, $0x00030003
+DATA table32<>+20(SB)/4, $0x00030003
+DATA table32<>+24(SB)/4, $0x00030003
+DATA table32<>+28(SB)/4, $0x00030003
 GLOBL table32<>(SB), RODATA|NOPTR, $32
 
-DATA table33<>+0(SB)/4, $0x00080008
-DATA table33<>+4(SB)/4, $0x00080008
-DATA table33<>+8(SB)/4, $0x00080008
-DATA table33<>+12(SB)/4, $0x00080008
-DATA table33<>+16(SB)/4, $0x00080008
-DATA table33<>+20(SB)/4, $0x00080008
-DATA table33<>+24(SB)/4, $0x00080008
-DATA table33<>+28(SB)/4, $0x00080008
+DATA table33<>+0(SB)/4, $0x00070007
+DATA table33<>+4(SB)/4, $0x00070007
+DATA table33<>+8(SB)/4, $0x00070007
+DATA table33<>+12(SB)/4, $0x00070007
+DATA table33<>+16(SB)/4, $0x00070007
+DATA table33<>+20(SB)/4, $0x00070007
+DATA table33<>+24(SB)/4, $0x00070007
+DATA table33<>+28(SB)/4, $0x00070007
 GLOBL table33<>(SB), RODATA|NOPTR, $32
+
+DATA table34<>+0(SB)/4, $0x00080008
+DATA table34<>+4(SB)/4, $0x00080008
+DATA table34<>+8(SB)/4, $0x00080008
+DATA table34<>+12(SB)/4, $0x00080008
+DATA table34<>+16(SB)/4, $0x00080008
+DATA table34<>+20(SB)/4, $0x00080008
+DATA table34<>+24(SB)/4, $0x00080008
+DATA table34<>+28(SB)/4, $0x00080008
+GLOBL table34<>(SB), RODATA|NOPTR, $32
 
 DATA interleave<>+0(SB)/1, $0x00
 DATA interleave<>+1(SB)/1, $0x04
@@ -716,65 +726,65 @@ DATA interleave<>+14(SB)/1, $0x0c
 DATA interleave<>+15(SB)/1, $0x05
 GLOBL interleave<>(SB), RODATA|NOPTR, $16
 
-DATA table34<>+0(SB)/4, $0x00000080
-DATA table34<>+4(SB)/4, $0x00000080
-DATA table34<>+8(SB)/4, $0x00000080
-DATA table34<>+12(SB)/4, $0x00000080
-DATA table34<>+16(SB)/4, $0x00000080
-DATA table34<>+20(SB)/4, $0x00000080
-DATA table34<>+24(SB)/4, $0x00000080
-DATA table34<>+28(SB)/4, $0x00000080
-GLOBL table34<>(SB), RODATA|NOPTR, $32
-
-DATA table35<>+0(SB)/4, $0x000166e9
-DATA table35<>+4(SB)/4, $0x000166e9
-DATA table35<>+8(SB)/4, $0x000166e9
-DATA table35<>+12(SB)/4, $0x000166e9
-DATA table35<>+16(SB)/4, $0x000166e9
-DATA table35<>+20(SB)/4, $0x000166e9
-DATA table35<>+24(SB)/4, $0x000166e9
-DATA table35<>+28(SB)/4, $0x000166e9
+DATA table35<>+0(SB)/4, $0x00000080
+DATA table35<>+4(SB)/4, $0x00000080
+DATA table35<>+8(SB)/4, $0x00000080
+DATA table35<>+12(SB)/4, $0x00000080
+DATA table35<>+16(SB)/4, $0x00000080
+DATA table35<>+20(SB)/4, $0x00000080
+DATA table35<>+24(SB)/4, $0x00000080
+DATA table35<>+28(SB)/4, $0x00000080
 GLOBL table35<>(SB), RODATA|NOPTR, $32
 
-DATA table36<>+0(SB)/4, $0x00008000
-DATA table36<>+4(SB)/4, $0x00008000
-DATA table36<>+8(SB)/4, $0x00008000
-DATA table36<>+12(SB)/4, $0x00008000
-DATA table36<>+16(SB)/4, $0x00008000
-DATA table36<>+20(SB)/4, $0x00008000
-DATA table36<>+24(SB)/4, $0x00008000
-DATA table36<>+28(SB)/4, $0x00008000
+DATA table36<>+0(SB)/4, $0x000166e9
+DATA table36<>+4(SB)/4, $0x000166e9
+DATA table36<>+8(SB)/4, $0x000166e9
+DATA table36<>+12(SB)/4, $0x000166e9
+DATA table36<>+16(SB)/4, $0x000166e9
+DATA table36<>+20(SB)/4, $0x000166e9
+DATA table36<>+24(SB)/4, $0x000166e9
+DATA table36<>+28(SB)/4, $0x000166e9
 GLOBL table36<>(SB), RODATA|NOPTR, $32
 
-DATA table37<>+0(SB)/4, $0xffffa7e6
-DATA table37<>+4(SB)/4, $0xffffa7e6
-DATA table37<>+8(SB)/4, $0xffffa7e6
-DATA table37<>+12(SB)/4, $0xffffa7e6
-DATA table37<>+16(SB)/4, $0xffffa7e6
-DATA table37<>+20(SB)/4, $0xffffa7e6
-DATA table37<>+24(SB)/4, $0xffffa7e6
-DATA table37<>+28(SB)/4, $0xffffa7e6
+DATA table37<>+0(SB)/4, $0x00008000
+DATA table37<>+4(SB)/4, $0x00008000
+DATA table37<>+8(SB)/4, $0x00008000
+DATA table37<>+12(SB)/4, $0x00008000
+DATA table37<>+16(SB)/4, $0x00008000
+DATA table37<>+20(SB)/4, $0x00008000
+DATA table37<>+24(SB)/4, $0x00008000
+DATA table37<>+28(SB)/4, $0x00008000
 GLOBL table37<>(SB), RODATA|NOPTR, $32
 
-DATA table38<>+0(SB)/4, $0xffff492e
-DATA table38<>+4(SB)/4, $0xffff492e
-DATA table38<>+8(SB)/4, $0xffff492e
-DATA table38<>+12(SB)/4, $0xffff492e
-DATA table38<>+16(SB)/4, $0xffff492e
-DATA table38<>+20(SB)/4, $0xffff492e
-DATA table38<>+24(SB)/4, $0xffff492e
-DATA table38<>+28(SB)/4, $0xffff492e
+DATA table38<>+0(SB)/4, $0xffffa7e6
+DATA table38<>+4(SB)/4, $0xffffa7e6
+DATA table38<>+8(SB)/4, $0xffffa7e6
+DATA table38<>+12(SB)/4, $0xffffa7e6
+DATA table38<>+16(SB)/4, $0xffffa7e6
+DATA table38<>+20(SB)/4, $0xffffa7e6
+DATA table38<>+24(SB)/4, $0xffffa7e6
+DATA table38<>+28(SB)/4, $0xffffa7e6
 GLOBL table38<>(SB), RODATA|NOPTR, $32
 
-DATA table39<>+0(SB)/4, $0x0001c5a2
-DATA table39<>+4(SB)/4, $0x0001c5a2
-DATA table39<>+8(SB)/4, $0x0001c5a2
-DATA table39<>+12(SB)/4, $0x0001c5a2
-DATA table39<>+16(SB)/4, $0x0001c5a2
-DATA table39<>+20(SB)/4, $0x0001c5a2
-DATA table39<>+24(SB)/4, $0x0001c5a2
-DATA table39<>+28(SB)/4, $0x0001c5a2
+DATA table39<>+0(SB)/4, $0xffff492e
+DATA table39<>+4(SB)/4, $0xffff492e
+DATA table39<>+8(SB)/4, $0xffff492e
+DATA table39<>+12(SB)/4, $0xffff492e
+DATA table39<>+16(SB)/4, $0xffff492e
+DATA table39<>+20(SB)/4, $0xffff492e
+DATA table39<>+24(SB)/4, $0xffff492e
+DATA table39<>+28(SB)/4, $0xffff492e
 GLOBL table39<>(SB), RODATA|NOPTR, $32
+
+DATA table40<>+0(SB)/4, $0x0001c5a2
+DATA table40<>+4(SB)/4, $0x0001c5a2
+DATA table40<>+8(SB)/4, $0x0001c5a2
+DATA table40<>+12(SB)/4, $0x0001c5a2
+DATA table40<>+16(SB)/4, $0x0001c5a2
+DATA table40<>+20(SB)/4, $0x0001c5a2
+DATA table40<>+24(SB)/4, $0x0001c5a2
+DATA table40<>+28(SB)/4, $0x0001c5a2
+GLOBL table40<>(SB), RODATA|NOPTR, $32
 
 DATA constant20<>+0(SB)/4, $(0.75)
 GLOBL constant20<>(SB), RODATA|NOPTR, $4
@@ -54243,6 +54253,1176 @@ size5_stride2_pixels4_padding2_end:
 	BNE size5_stride2_pixels4_padding2_tile
 	RET
 size5_stride2_pixels4_padding2_other:
+	MOVD size+16(FP), R16
+	CMP $5, R16
+	BNE size5_stride1_pixels5_padding2_other
+	MOVD stride+24(FP), R16
+	CMP $1, R16
+	BNE size5_stride1_pixels5_padding2_other
+	MOVD pixels+8(FP), R16
+	CMP $5, R16
+	BNE size5_stride1_pixels5_padding2_other
+	MOVD padding+32(FP), R16
+	CMP $2, R16
+	BNE size5_stride1_pixels5_padding2_other
+size5_stride1_pixels5_padding2_tile:
+	MOVD x_base+64(FP), R0
+	MOVD x0+88(FP), R1
+	ADD R1<<2, R0, R19
+	MOVD $0(R19), R0
+	MOVD w_base+104(FP), R1
+	MOVD shift_base+128(FP), R2
+	MOVD y_base+152(FP), R3
+	MOVD c+56(FP), R6
+	LSL $2, R6
+	ADD R6<<1, R6, R20
+	MOVD $0(R20), R7
+	MOVD c+56(FP), R8
+	SUBS $8, R8
+	BLT size5_stride1_pixels5_padding2_tail
+size5_stride1_pixels5_padding2_channels:
+	WORD $0x6f00e400 // movi v0.2d, #0
+	WORD $0x6f00e401 // movi v1.2d, #0
+	WORD $0x6f00e402 // movi v2.2d, #0
+	WORD $0x6f00e403 // movi v3.2d, #0
+	WORD $0x6f00e404 // movi v4.2d, #0
+	WORD $0x6f00e405 // movi v5.2d, #0
+	WORD $0x6f00e406 // movi v6.2d, #0
+	WORD $0x6f00e407 // movi v7.2d, #0
+	WORD $0x6f00e408 // movi v8.2d, #0
+	WORD $0x6f00e409 // movi v9.2d, #0
+	EOR R9, R9
+size5_stride1_pixels5_padding2_all_pieces:
+	MOVD xRow+96(FP), R11
+	MOVD R9, R10
+	MUL R10, R11
+	ADD R11<<2, R0, R19
+	MOVD $0(R19), R11
+	MOVD $5, R16
+	MUL R16, R10, R12
+	MUL R6, R12
+	ADD R1, R12
+size5_stride1_pixels5_padding2_all_piece0_row:
+	FLDPQ 0(R12), (F10, F11)
+	ADD R6, R12
+	FLDPQ 0(R12), (F12, F13)
+	ADD R6, R12
+	FLDPQ 0(R12), (F14, F15)
+	ADD R6, R12
+	FLDPQ 0(R12), (F16, F17)
+	ADD R6, R12
+	FLDPQ 0(R12), (F18, F19)
+	ADD R6, R12
+	ADD R6<<1, R11, R19
+	FLDPQ 0(R19), (F20, F21)
+	WORD $0x4e34cdc0 // fmla v0.4s, v14.4s, v20.4s
+	WORD $0x4e35cde1 // fmla v1.4s, v15.4s, v21.4s
+	WORD $0x4e34cd82 // fmla v2.4s, v12.4s, v20.4s
+	WORD $0x4e35cda3 // fmla v3.4s, v13.4s, v21.4s
+	WORD $0x4e34cd44 // fmla v4.4s, v10.4s, v20.4s
+	WORD $0x4e35cd65 // fmla v5.4s, v11.4s, v21.4s
+	ADD R7<<0, R11, R20
+	FLDPQ 0(R20), (F20, F21)
+	WORD $0x4e34ce00 // fmla v0.4s, v16.4s, v20.4s
+	WORD $0x4e35ce21 // fmla v1.4s, v17.4s, v21.4s
+	WORD $0x4e34cdc2 // fmla v2.4s, v14.4s, v20.4s
+	WORD $0x4e35cde3 // fmla v3.4s, v15.4s, v21.4s
+	WORD $0x4e34cd84 // fmla v4.4s, v12.4s, v20.4s
+	WORD $0x4e35cda5 // fmla v5.4s, v13.4s, v21.4s
+	WORD $0x4e34cd46 // fmla v6.4s, v10.4s, v20.4s
+	WORD $0x4e35cd67 // fmla v7.4s, v11.4s, v21.4s
+	ADD R6<<2, R11, R21
+	MOVD $0(R21), R13
+	FLDPQ 0(R13), (F20, F21)
+	WORD $0x4e34ce40 // fmla v0.4s, v18.4s, v20.4s
+	WORD $0x4e35ce61 // fmla v1.4s, v19.4s, v21.4s
+	WORD $0x4e34ce02 // fmla v2.4s, v16.4s, v20.4s
+	WORD $0x4e35ce23 // fmla v3.4s, v17.4s, v21.4s
+	WORD $0x4e34cdc4 // fmla v4.4s, v14.4s, v20.4s
+	WORD $0x4e35cde5 // fmla v5.4s, v15.4s, v21.4s
+	WORD $0x4e34cd86 // fmla v6.4s, v12.4s, v20.4s
+	WORD $0x4e35cda7 // fmla v7.4s, v13.4s, v21.4s
+	WORD $0x4e34cd48 // fmla v8.4s, v10.4s, v20.4s
+	WORD $0x4e35cd69 // fmla v9.4s, v11.4s, v21.4s
+	ADD R6<<0, R13, R22
+	FLDPQ 0(R22), (F10, F11)
+	WORD $0x4e2acdc6 // fmla v6.4s, v14.4s, v10.4s
+	WORD $0x4e2bcde7 // fmla v7.4s, v15.4s, v11.4s
+	WORD $0x4e2acd88 // fmla v8.4s, v12.4s, v10.4s
+	WORD $0x4e2bcda9 // fmla v9.4s, v13.4s, v11.4s
+	ADD R6<<1, R13, R23
+	FLDPQ 0(R23), (F10, F11)
+	WORD $0x4e2acdc8 // fmla v8.4s, v14.4s, v10.4s
+	WORD $0x4e2bcde9 // fmla v9.4s, v15.4s, v11.4s
+	MOVD columns+48(FP), R16
+	CMP $7, R16
+	BLE size5_stride1_pixels5_padding2_all_piece0_next
+	MOVD columns+48(FP), R16
+	CMP $8, R16
+	BLE size5_stride1_pixels5_padding2_all_piece0_next
+size5_stride1_pixels5_padding2_all_piece0_next:
+	MOVD xRow+96(FP), R13
+	LSL $2, R13
+	ADD R13, R11
+	ADD $1, R10
+	CMP $3, R10
+	BEQ size5_stride1_pixels5_padding2_all_piece0_end
+	MOVD rows+40(FP), R17
+	CMP R17, R10
+	BLT size5_stride1_pixels5_padding2_all_piece0_row
+size5_stride1_pixels5_padding2_all_piece0_end:
+	MOVD xRow+96(FP), R11
+	MOVD R9, R10
+	MUL R10, R11
+	ADD R11<<2, R0, R19
+	MOVD $0(R19), R11
+	MOVD $5, R16
+	MUL R16, R10, R12
+	MUL R6, R12
+	ADD R1, R12
+size5_stride1_pixels5_padding2_all_piece1_row:
+	ADD R6, R12
+	ADD R6, R12
+	ADD R6, R12
+	FLDPQ 0(R12), (F10, F11)
+	ADD R6, R12
+	FLDPQ 0(R12), (F12, F13)
+	ADD R6, R12
+	ADD R6<<2, R11, R19
+	MOVD $0(R19), R13
+	ADD R6<<0, R13, R20
+	FLDPQ 0(R20), (F14, F15)
+	WORD $0x4e2ecd82 // fmla v2.4s, v12.4s, v14.4s
+	WORD $0x4e2fcda3 // fmla v3.4s, v13.4s, v15.4s
+	WORD $0x4e2ecd44 // fmla v4.4s, v10.4s, v14.4s
+	WORD $0x4e2fcd65 // fmla v5.4s, v11.4s, v15.4s
+	ADD R6<<1, R13, R21
+	FLDPQ 0(R21), (F14, F15)
+	WORD $0x4e2ecd84 // fmla v4.4s, v12.4s, v14.4s
+	WORD $0x4e2fcda5 // fmla v5.4s, v13.4s, v15.4s
+	WORD $0x4e2ecd46 // fmla v6.4s, v10.4s, v14.4s
+	WORD $0x4e2fcd67 // fmla v7.4s, v11.4s, v15.4s
+	MOVD columns+48(FP), R16
+	CMP $7, R16
+	BLE size5_stride1_pixels5_padding2_all_piece1_next
+	ADD R7<<0, R13, R22
+	FLDPQ 0(R22), (F14, F15)
+	WORD $0x4e2ecd86 // fmla v6.4s, v12.4s, v14.4s
+	WORD $0x4e2fcda7 // fmla v7.4s, v13.4s, v15.4s
+	WORD $0x4e2ecd48 // fmla v8.4s, v10.4s, v14.4s
+	WORD $0x4e2fcd69 // fmla v9.4s, v11.4s, v15.4s
+	MOVD columns+48(FP), R16
+	CMP $8, R16
+	BLE size5_stride1_pixels5_padding2_all_piece1_next
+	ADD R6<<2, R13, R23
+	MOVD $0(R23), R13
+	FLDPQ 0(R13), (F10, F11)
+	WORD $0x4e2acd88 // fmla v8.4s, v12.4s, v10.4s
+	WORD $0x4e2bcda9 // fmla v9.4s, v13.4s, v11.4s
+size5_stride1_pixels5_padding2_all_piece1_next:
+	MOVD xRow+96(FP), R13
+	LSL $2, R13
+	ADD R13, R11
+	ADD $1, R10
+	CMP $3, R10
+	BEQ size5_stride1_pixels5_padding2_all_piece1_end
+	MOVD rows+40(FP), R17
+	CMP R17, R10
+	BLT size5_stride1_pixels5_padding2_all_piece1_row
+size5_stride1_pixels5_padding2_all_piece1_end:
+	ADD $3, R9
+	MOVD rows+40(FP), R17
+	CMP R17, R9
+	BLT size5_stride1_pixels5_padding2_all_pieces
+	FLDPQ 0(R2), (F10, F11)
+	WORD $0x4e2ad400 // fadd v0.4s, v0.4s, v10.4s
+	WORD $0x4e2bd421 // fadd v1.4s, v1.4s, v11.4s
+	WORD $0x4e2ad442 // fadd v2.4s, v2.4s, v10.4s
+	WORD $0x4e2bd463 // fadd v3.4s, v3.4s, v11.4s
+	WORD $0x4e2ad484 // fadd v4.4s, v4.4s, v10.4s
+	WORD $0x4e2bd4a5 // fadd v5.4s, v5.4s, v11.4s
+	WORD $0x4e2ad4c6 // fadd v6.4s, v6.4s, v10.4s
+	WORD $0x4e2bd4e7 // fadd v7.4s, v7.4s, v11.4s
+	WORD $0x4e2ad508 // fadd v8.4s, v8.4s, v10.4s
+	WORD $0x4e2bd529 // fadd v9.4s, v9.4s, v11.4s
+	MOVBU act+176(FP), R9
+	MOVBU R9, R9
+	CMPW $0, R9
+	BEQ size5_stride1_pixels5_padding2_all_activated
+	CMPW $1, R9
+	BNE size5_stride1_pixels5_padding2_all_act2
+	WORD $0x6f00e40a // movi v10.2d, #0
+	WORD $0x6ea0e54b // fcmgt v11.4s, v10.4s, v0.4s
+	VMOV V10.B16, V12.B16
+	WORD $0x6eeb1c0c // bif v12.16b, v0.16b, v11.16b
+	WORD $0x6ea1e540 // fcmgt v0.4s, v10.4s, v1.4s
+	VMOV V10.B16, V11.B16
+	WORD $0x6ee01c2b // bif v11.16b, v1.16b, v0.16b
+	VMOV V12.B16, V0.B16
+	VMOV V11.B16, V1.B16
+	WORD $0x6ea2e54b // fcmgt v11.4s, v10.4s, v2.4s
+	VMOV V10.B16, V12.B16
+	WORD $0x6eeb1c4c // bif v12.16b, v2.16b, v11.16b
+	WORD $0x6ea3e542 // fcmgt v2.4s, v10.4s, v3.4s
+	VMOV V10.B16, V11.B16
+	WORD $0x6ee21c6b // bif v11.16b, v3.16b, v2.16b
+	VMOV V12.B16, V2.B16
+	VMOV V11.B16, V3.B16
+	WORD $0x6ea4e54b // fcmgt v11.4s, v10.4s, v4.4s
+	VMOV V10.B16, V12.B16
+	WORD $0x6eeb1c8c // bif v12.16b, v4.16b, v11.16b
+	WORD $0x6ea5e544 // fcmgt v4.4s, v10.4s, v5.4s
+	VMOV V10.B16, V11.B16
+	WORD $0x6ee41cab // bif v11.16b, v5.16b, v4.16b
+	VMOV V12.B16, V4.B16
+	VMOV V11.B16, V5.B16
+	WORD $0x6ea6e54b // fcmgt v11.4s, v10.4s, v6.4s
+	VMOV V10.B16, V12.B16
+	WORD $0x6eeb1ccc // bif v12.16b, v6.16b, v11.16b
+	WORD $0x6ea7e546 // fcmgt v6.4s, v10.4s, v7.4s
+	VMOV V10.B16, V11.B16
+	WORD $0x6ee61ceb // bif v11.16b, v7.16b, v6.16b
+	VMOV V12.B16, V6.B16
+	VMOV V11.B16, V7.B16
+	WORD $0x6ea8e54b // fcmgt v11.4s, v10.4s, v8.4s
+	VMOV V10.B16, V12.B16
+	WORD $0x6eeb1d0c // bif v12.16b, v8.16b, v11.16b
+	WORD $0x6ea9e548 // fcmgt v8.4s, v10.4s, v9.4s
+	WORD $0x6ee81d2a // bif v10.16b, v9.16b, v8.16b
+	VMOV V12.B16, V8.B16
+	VMOV V10.B16, V9.B16
+	B size5_stride1_pixels5_padding2_all_activated
+size5_stride1_pixels5_padding2_all_act2:
+	CMPW $2, R9
+	BNE size5_stride1_pixels5_padding2_all_act3
+	WORD $0x6f00e40a // movi v10.2d, #0
+	MOVD $constant0<>(SB), R19
+	FMOVS 0(R19), F11
+	WORD $0x4e04056b // dup v11.4s, v11.s[0]
+	WORD $0x6ea0e54c // fcmgt v12.4s, v10.4s, v0.4s
+	VMOV V10.B16, V13.B16
+	WORD $0x6eec1c0d // bif v13.16b, v0.16b, v12.16b
+	WORD $0x6ea1e540 // fcmgt v0.4s, v10.4s, v1.4s
+	VMOV V10.B16, V12.B16
+	WORD $0x6ee01c2c // bif v12.16b, v1.16b, v0.16b
+	WORD $0x6eabe5a1 // fcmgt v1.4s, v13.4s, v11.4s
+	VMOV V11.B16, V0.B16
+	WORD $0x6ee11da0 // bif v0.16b, v13.16b, v1.16b
+	WORD $0x6eabe58d // fcmgt v13.4s, v12.4s, v11.4s
+	VMOV V11.B16, V1.B16
+	WORD $0x6eed1d81 // bif v1.16b, v12.16b, v13.16b
+	WORD $0x6ea2e54c // fcmgt v12.4s, v10.4s, v2.4s
+	VMOV V10.B16, V13.B16
+	WORD $0x6eec1c4d // bif v13.16b, v2.16b, v12.16b
+	WORD $0x6ea3e542 // fcmgt v2.4s, v10.4s, v3.4s
+	VMOV V10.B16, V12.B16
+	WORD $0x6ee21c6c // bif v12.16b, v3.16b, v2.16b
+	WORD $0x6eabe5a3 // fcmgt v3.4s, v13.4s, v11.4s
+	VMOV V11.B16, V2.B16
+	WORD $0x6ee31da2 // bif v2.16b, v13.16b, v3.16b
+	WORD $0x6eabe58d // fcmgt v13.4s, v12.4s, v11.4s
+	VMOV V11.B16, V3.B16
+	WORD $0x6eed1d83 // bif v3.16b, v12.16b, v13.16b
+	WORD $0x6ea4e54c // fcmgt v12.4s, v10.4s, v4.4s
+	VMOV V10.B16, V13.B16
+	WORD $0x6eec1c8d // bif v13.16b, v4.16b, v12.16b
+	WORD $0x6ea5e544 // fcmgt v4.4s, v10.4s, v5.4s
+	VMOV V10.B16, V12.B16
+	WORD $0x6ee41cac // bif v12.16b, v5.16b, v4.16b
+	WORD $0x6eabe5a5 // fcmgt v5.4s, v13.4s, v11.4s
+	VMOV V11.B16, V4.B16
+	WORD $0x6ee51da4 // bif v4.16b, v13.16b, v5.16b
+	WORD $0x6eabe58d // fcmgt v13.4s, v12.4s, v11.4s
+	VMOV V11.B16, V5.B16
+	WORD $0x6eed1d85 // bif v5.16b, v12.16b, v13.16b
+	WORD $0x6ea6e54c // fcmgt v12.4s, v10.4s, v6.4s
+	VMOV V10.B16, V13.B16
+	WORD $0x6eec1ccd // bif v13.16b, v6.16b, v12.16b
+	WORD $0x6ea7e546 // fcmgt v6.4s, v10.4s, v7.4s
+	VMOV V10.B16, V12.B16
+	WORD $0x6ee61cec // bif v12.16b, v7.16b, v6.16b
+	WORD $0x6eabe5a7 // fcmgt v7.4s, v13.4s, v11.4s
+	VMOV V11.B16, V6.B16
+	WORD $0x6ee71da6 // bif v6.16b, v13.16b, v7.16b
+	WORD $0x6eabe58d // fcmgt v13.4s, v12.4s, v11.4s
+	VMOV V11.B16, V7.B16
+	WORD $0x6eed1d87 // bif v7.16b, v12.16b, v13.16b
+	WORD $0x6ea8e54c // fcmgt v12.4s, v10.4s, v8.4s
+	VMOV V10.B16, V13.B16
+	WORD $0x6eec1d0d // bif v13.16b, v8.16b, v12.16b
+	WORD $0x6ea9e548 // fcmgt v8.4s, v10.4s, v9.4s
+	WORD $0x6ee81d2a // bif v10.16b, v9.16b, v8.16b
+	WORD $0x6eabe5a9 // fcmgt v9.4s, v13.4s, v11.4s
+	VMOV V11.B16, V8.B16
+	WORD $0x6ee91da8 // bif v8.16b, v13.16b, v9.16b
+	WORD $0x6eabe549 // fcmgt v9.4s, v10.4s, v11.4s
+	WORD $0x6ee91d4b // bif v11.16b, v10.16b, v9.16b
+	VMOV V11.B16, V9.B16
+	B size5_stride1_pixels5_padding2_all_activated
+size5_stride1_pixels5_padding2_all_act3:
+	CMPW $3, R9
+	BNE size5_stride1_pixels5_padding2_all_act4
+	MOVD $constant1<>(SB), R19
+	FMOVS 0(R19), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x4e2ad40b // fadd v11.4s, v0.4s, v10.4s
+	WORD $0x4e2ad42a // fadd v10.4s, v1.4s, v10.4s
+	WORD $0x6f00e40c // movi v12.2d, #0
+	WORD $0x6eabe58d // fcmgt v13.4s, v12.4s, v11.4s
+	VMOV V12.B16, V14.B16
+	WORD $0x6eed1d6e // bif v14.16b, v11.16b, v13.16b
+	WORD $0x6eaae58b // fcmgt v11.4s, v12.4s, v10.4s
+	WORD $0x6eeb1d4c // bif v12.16b, v10.16b, v11.16b
+	MOVD $constant0<>(SB), R20
+	FMOVS 0(R20), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x6eaae5cb // fcmgt v11.4s, v14.4s, v10.4s
+	VMOV V10.B16, V13.B16
+	WORD $0x6eeb1dcd // bif v13.16b, v14.16b, v11.16b
+	WORD $0x6eaae58b // fcmgt v11.4s, v12.4s, v10.4s
+	WORD $0x6eeb1d8a // bif v10.16b, v12.16b, v11.16b
+	WORD $0x6e2ddc00 // fmul v0.4s, v0.4s, v13.4s
+	WORD $0x6e2adc21 // fmul v1.4s, v1.4s, v10.4s
+	MOVD $constant2<>(SB), R21
+	FMOVS 0(R21), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x6e2adc00 // fmul v0.4s, v0.4s, v10.4s
+	WORD $0x6e2adc21 // fmul v1.4s, v1.4s, v10.4s
+	FMOVS 0(R19), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x4e2ad44b // fadd v11.4s, v2.4s, v10.4s
+	WORD $0x4e2ad46a // fadd v10.4s, v3.4s, v10.4s
+	WORD $0x6f00e40c // movi v12.2d, #0
+	WORD $0x6eabe58d // fcmgt v13.4s, v12.4s, v11.4s
+	VMOV V12.B16, V14.B16
+	WORD $0x6eed1d6e // bif v14.16b, v11.16b, v13.16b
+	WORD $0x6eaae58b // fcmgt v11.4s, v12.4s, v10.4s
+	WORD $0x6eeb1d4c // bif v12.16b, v10.16b, v11.16b
+	FMOVS 0(R20), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x6eaae5cb // fcmgt v11.4s, v14.4s, v10.4s
+	VMOV V10.B16, V13.B16
+	WORD $0x6eeb1dcd // bif v13.16b, v14.16b, v11.16b
+	WORD $0x6eaae58b // fcmgt v11.4s, v12.4s, v10.4s
+	WORD $0x6eeb1d8a // bif v10.16b, v12.16b, v11.16b
+	WORD $0x6e2ddc42 // fmul v2.4s, v2.4s, v13.4s
+	WORD $0x6e2adc63 // fmul v3.4s, v3.4s, v10.4s
+	FMOVS 0(R21), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x6e2adc42 // fmul v2.4s, v2.4s, v10.4s
+	WORD $0x6e2adc63 // fmul v3.4s, v3.4s, v10.4s
+	FMOVS 0(R19), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x4e2ad48b // fadd v11.4s, v4.4s, v10.4s
+	WORD $0x4e2ad4aa // fadd v10.4s, v5.4s, v10.4s
+	WORD $0x6f00e40c // movi v12.2d, #0
+	WORD $0x6eabe58d // fcmgt v13.4s, v12.4s, v11.4s
+	VMOV V12.B16, V14.B16
+	WORD $0x6eed1d6e // bif v14.16b, v11.16b, v13.16b
+	WORD $0x6eaae58b // fcmgt v11.4s, v12.4s, v10.4s
+	WORD $0x6eeb1d4c // bif v12.16b, v10.16b, v11.16b
+	FMOVS 0(R20), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x6eaae5cb // fcmgt v11.4s, v14.4s, v10.4s
+	VMOV V10.B16, V13.B16
+	WORD $0x6eeb1dcd // bif v13.16b, v14.16b, v11.16b
+	WORD $0x6eaae58b // fcmgt v11.4s, v12.4s, v10.4s
+	WORD $0x6eeb1d8a // bif v10.16b, v12.16b, v11.16b
+	WORD $0x6e2ddc84 // fmul v4.4s, v4.4s, v13.4s
+	WORD $0x6e2adca5 // fmul v5.4s, v5.4s, v10.4s
+	FMOVS 0(R21), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x6e2adc84 // fmul v4.4s, v4.4s, v10.4s
+	WORD $0x6e2adca5 // fmul v5.4s, v5.4s, v10.4s
+	FMOVS 0(R19), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x4e2ad4cb // fadd v11.4s, v6.4s, v10.4s
+	WORD $0x4e2ad4ea // fadd v10.4s, v7.4s, v10.4s
+	WORD $0x6f00e40c // movi v12.2d, #0
+	WORD $0x6eabe58d // fcmgt v13.4s, v12.4s, v11.4s
+	VMOV V12.B16, V14.B16
+	WORD $0x6eed1d6e // bif v14.16b, v11.16b, v13.16b
+	WORD $0x6eaae58b // fcmgt v11.4s, v12.4s, v10.4s
+	WORD $0x6eeb1d4c // bif v12.16b, v10.16b, v11.16b
+	FMOVS 0(R20), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x6eaae5cb // fcmgt v11.4s, v14.4s, v10.4s
+	VMOV V10.B16, V13.B16
+	WORD $0x6eeb1dcd // bif v13.16b, v14.16b, v11.16b
+	WORD $0x6eaae58b // fcmgt v11.4s, v12.4s, v10.4s
+	WORD $0x6eeb1d8a // bif v10.16b, v12.16b, v11.16b
+	WORD $0x6e2ddcc6 // fmul v6.4s, v6.4s, v13.4s
+	WORD $0x6e2adce7 // fmul v7.4s, v7.4s, v10.4s
+	FMOVS 0(R21), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x6e2adcc6 // fmul v6.4s, v6.4s, v10.4s
+	WORD $0x6e2adce7 // fmul v7.4s, v7.4s, v10.4s
+	FMOVS 0(R19), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x4e2ad50b // fadd v11.4s, v8.4s, v10.4s
+	WORD $0x4e2ad52a // fadd v10.4s, v9.4s, v10.4s
+	WORD $0x6f00e40c // movi v12.2d, #0
+	WORD $0x6eabe58d // fcmgt v13.4s, v12.4s, v11.4s
+	VMOV V12.B16, V14.B16
+	WORD $0x6eed1d6e // bif v14.16b, v11.16b, v13.16b
+	WORD $0x6eaae58b // fcmgt v11.4s, v12.4s, v10.4s
+	WORD $0x6eeb1d4c // bif v12.16b, v10.16b, v11.16b
+	FMOVS 0(R20), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x6eaae5cb // fcmgt v11.4s, v14.4s, v10.4s
+	VMOV V10.B16, V13.B16
+	WORD $0x6eeb1dcd // bif v13.16b, v14.16b, v11.16b
+	WORD $0x6eaae58b // fcmgt v11.4s, v12.4s, v10.4s
+	WORD $0x6eeb1d8a // bif v10.16b, v12.16b, v11.16b
+	WORD $0x6e2ddd08 // fmul v8.4s, v8.4s, v13.4s
+	WORD $0x6e2add29 // fmul v9.4s, v9.4s, v10.4s
+	FMOVS 0(R21), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x6e2add08 // fmul v8.4s, v8.4s, v10.4s
+	WORD $0x6e2add29 // fmul v9.4s, v9.4s, v10.4s
+	B size5_stride1_pixels5_padding2_all_activated
+size5_stride1_pixels5_padding2_all_act4:
+	MOVD $constant1<>(SB), R19
+	FMOVS 0(R19), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x4e2ad400 // fadd v0.4s, v0.4s, v10.4s
+	WORD $0x4e2ad421 // fadd v1.4s, v1.4s, v10.4s
+	WORD $0x6f00e40a // movi v10.2d, #0
+	WORD $0x6ea0e54b // fcmgt v11.4s, v10.4s, v0.4s
+	VMOV V10.B16, V12.B16
+	WORD $0x6eeb1c0c // bif v12.16b, v0.16b, v11.16b
+	WORD $0x6ea1e540 // fcmgt v0.4s, v10.4s, v1.4s
+	WORD $0x6ee01c2a // bif v10.16b, v1.16b, v0.16b
+	MOVD $constant0<>(SB), R20
+	FMOVS 0(R20), F0
+	WORD $0x4e040401 // dup v1.4s, v0.s[0]
+	WORD $0x6ea1e580 // fcmgt v0.4s, v12.4s, v1.4s
+	VMOV V1.B16, V11.B16
+	WORD $0x6ee01d8b // bif v11.16b, v12.16b, v0.16b
+	WORD $0x6ea1e540 // fcmgt v0.4s, v10.4s, v1.4s
+	WORD $0x6ee01d41 // bif v1.16b, v10.16b, v0.16b
+	MOVD $constant2<>(SB), R21
+	FMOVS 0(R21), F0
+	WORD $0x4e04040a // dup v10.4s, v0.s[0]
+	WORD $0x6e2add60 // fmul v0.4s, v11.4s, v10.4s
+	WORD $0x6e2adc21 // fmul v1.4s, v1.4s, v10.4s
+	FMOVS 0(R19), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x4e2ad442 // fadd v2.4s, v2.4s, v10.4s
+	WORD $0x4e2ad463 // fadd v3.4s, v3.4s, v10.4s
+	WORD $0x6f00e40a // movi v10.2d, #0
+	WORD $0x6ea2e54b // fcmgt v11.4s, v10.4s, v2.4s
+	VMOV V10.B16, V12.B16
+	WORD $0x6eeb1c4c // bif v12.16b, v2.16b, v11.16b
+	WORD $0x6ea3e542 // fcmgt v2.4s, v10.4s, v3.4s
+	WORD $0x6ee21c6a // bif v10.16b, v3.16b, v2.16b
+	FMOVS 0(R20), F2
+	WORD $0x4e040443 // dup v3.4s, v2.s[0]
+	WORD $0x6ea3e582 // fcmgt v2.4s, v12.4s, v3.4s
+	VMOV V3.B16, V11.B16
+	WORD $0x6ee21d8b // bif v11.16b, v12.16b, v2.16b
+	WORD $0x6ea3e542 // fcmgt v2.4s, v10.4s, v3.4s
+	WORD $0x6ee21d43 // bif v3.16b, v10.16b, v2.16b
+	FMOVS 0(R21), F2
+	WORD $0x4e04044a // dup v10.4s, v2.s[0]
+	WORD $0x6e2add62 // fmul v2.4s, v11.4s, v10.4s
+	WORD $0x6e2adc63 // fmul v3.4s, v3.4s, v10.4s
+	FMOVS 0(R19), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x4e2ad484 // fadd v4.4s, v4.4s, v10.4s
+	WORD $0x4e2ad4a5 // fadd v5.4s, v5.4s, v10.4s
+	WORD $0x6f00e40a // movi v10.2d, #0
+	WORD $0x6ea4e54b // fcmgt v11.4s, v10.4s, v4.4s
+	VMOV V10.B16, V12.B16
+	WORD $0x6eeb1c8c // bif v12.16b, v4.16b, v11.16b
+	WORD $0x6ea5e544 // fcmgt v4.4s, v10.4s, v5.4s
+	WORD $0x6ee41caa // bif v10.16b, v5.16b, v4.16b
+	FMOVS 0(R20), F4
+	WORD $0x4e040485 // dup v5.4s, v4.s[0]
+	WORD $0x6ea5e584 // fcmgt v4.4s, v12.4s, v5.4s
+	VMOV V5.B16, V11.B16
+	WORD $0x6ee41d8b // bif v11.16b, v12.16b, v4.16b
+	WORD $0x6ea5e544 // fcmgt v4.4s, v10.4s, v5.4s
+	WORD $0x6ee41d45 // bif v5.16b, v10.16b, v4.16b
+	FMOVS 0(R21), F4
+	WORD $0x4e04048a // dup v10.4s, v4.s[0]
+	WORD $0x6e2add64 // fmul v4.4s, v11.4s, v10.4s
+	WORD $0x6e2adca5 // fmul v5.4s, v5.4s, v10.4s
+	FMOVS 0(R19), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x4e2ad4c6 // fadd v6.4s, v6.4s, v10.4s
+	WORD $0x4e2ad4e7 // fadd v7.4s, v7.4s, v10.4s
+	WORD $0x6f00e40a // movi v10.2d, #0
+	WORD $0x6ea6e54b // fcmgt v11.4s, v10.4s, v6.4s
+	VMOV V10.B16, V12.B16
+	WORD $0x6eeb1ccc // bif v12.16b, v6.16b, v11.16b
+	WORD $0x6ea7e546 // fcmgt v6.4s, v10.4s, v7.4s
+	WORD $0x6ee61cea // bif v10.16b, v7.16b, v6.16b
+	FMOVS 0(R20), F6
+	WORD $0x4e0404c7 // dup v7.4s, v6.s[0]
+	WORD $0x6ea7e586 // fcmgt v6.4s, v12.4s, v7.4s
+	VMOV V7.B16, V11.B16
+	WORD $0x6ee61d8b // bif v11.16b, v12.16b, v6.16b
+	WORD $0x6ea7e546 // fcmgt v6.4s, v10.4s, v7.4s
+	WORD $0x6ee61d47 // bif v7.16b, v10.16b, v6.16b
+	FMOVS 0(R21), F6
+	WORD $0x4e0404ca // dup v10.4s, v6.s[0]
+	WORD $0x6e2add66 // fmul v6.4s, v11.4s, v10.4s
+	WORD $0x6e2adce7 // fmul v7.4s, v7.4s, v10.4s
+	FMOVS 0(R19), F10
+	WORD $0x4e04054a // dup v10.4s, v10.s[0]
+	WORD $0x4e2ad508 // fadd v8.4s, v8.4s, v10.4s
+	WORD $0x4e2ad529 // fadd v9.4s, v9.4s, v10.4s
+	WORD $0x6f00e40a // movi v10.2d, #0
+	WORD $0x6ea8e54b // fcmgt v11.4s, v10.4s, v8.4s
+	VMOV V10.B16, V12.B16
+	WORD $0x6eeb1d0c // bif v12.16b, v8.16b, v11.16b
+	WORD $0x6ea9e548 // fcmgt v8.4s, v10.4s, v9.4s
+	WORD $0x6ee81d2a // bif v10.16b, v9.16b, v8.16b
+	FMOVS 0(R20), F8
+	WORD $0x4e040509 // dup v9.4s, v8.s[0]
+	WORD $0x6ea9e588 // fcmgt v8.4s, v12.4s, v9.4s
+	VMOV V9.B16, V11.B16
+	WORD $0x6ee81d8b // bif v11.16b, v12.16b, v8.16b
+	WORD $0x6ea9e548 // fcmgt v8.4s, v10.4s, v9.4s
+	WORD $0x6ee81d49 // bif v9.16b, v10.16b, v8.16b
+	FMOVS 0(R21), F8
+	WORD $0x4e04050a // dup v10.4s, v8.s[0]
+	WORD $0x6e2add68 // fmul v8.4s, v11.4s, v10.4s
+	WORD $0x6e2add29 // fmul v9.4s, v9.4s, v10.4s
+size5_stride1_pixels5_padding2_all_activated:
+	FSTPQ (F0, F1), 0(R3)
+	ADD R6<<0, R3, R19
+	FSTPQ (F2, F3), 0(R19)
+	ADD R6<<1, R3, R20
+	FSTPQ (F4, F5), 0(R20)
+	ADD R7<<0, R3, R21
+	FSTPQ (F6, F7), 0(R21)
+	ADD R6<<2, R3, R22
+	MOVD $0(R22), R9
+	FSTPQ (F8, F9), 0(R9)
+	ADD $32, R0
+	ADD $32, R1
+	ADD $32, R2
+	ADD $32, R3
+	SUBS $8, R8
+	BGE size5_stride1_pixels5_padding2_channels
+size5_stride1_pixels5_padding2_tail:
+	ADDS $8, R8
+	BEQ size5_stride1_pixels5_padding2_end
+	MOVD $8, R9
+	SUB R8, R9
+	MOVD $masks<>(SB), R19
+	MOVD $0(R19), R8
+	ADD R9<<2, R8, R20
+	FLDPQ 0(R20), (F0, F1)
+	WORD $0x6f00e402 // movi v2.2d, #0
+	WORD $0x6f00e403 // movi v3.2d, #0
+	WORD $0x6f00e404 // movi v4.2d, #0
+	WORD $0x6f00e405 // movi v5.2d, #0
+	WORD $0x6f00e406 // movi v6.2d, #0
+	WORD $0x6f00e407 // movi v7.2d, #0
+	WORD $0x6f00e408 // movi v8.2d, #0
+	WORD $0x6f00e409 // movi v9.2d, #0
+	WORD $0x6f00e40a // movi v10.2d, #0
+	WORD $0x6f00e40b // movi v11.2d, #0
+	EOR R8, R8
+size5_stride1_pixels5_padding2_few_pieces:
+	MOVD xRow+96(FP), R10
+	MOVD R8, R9
+	MUL R9, R10
+	ADD R10<<2, R0, R19
+	MOVD $0(R19), R10
+	MOVD $5, R16
+	MUL R16, R9, R11
+	MUL R6, R11
+	ADD R1, R11
+size5_stride1_pixels5_padding2_few_piece0_row:
+	FSTPQ (F0, F1), 16(RSP)
+	MOVD $0(R11), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F12, F13)
+	ADD R6, R11
+	FSTPQ (F0, F1), 16(RSP)
+	MOVD $0(R11), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F14, F15)
+	ADD R6, R11
+	FSTPQ (F0, F1), 16(RSP)
+	MOVD $0(R11), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F16, F17)
+	ADD R6, R11
+	FSTPQ (F0, F1), 16(RSP)
+	MOVD $0(R11), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F18, F19)
+	ADD R6, R11
+	FSTPQ (F0, F1), 16(RSP)
+	MOVD $0(R11), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F20, F21)
+	ADD R6, R11
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R6<<1, R10, R19
+	MOVD $0(R19), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F22, F23)
+	WORD $0x4e36ce02 // fmla v2.4s, v16.4s, v22.4s
+	WORD $0x4e37ce23 // fmla v3.4s, v17.4s, v23.4s
+	WORD $0x4e36cdc4 // fmla v4.4s, v14.4s, v22.4s
+	WORD $0x4e37cde5 // fmla v5.4s, v15.4s, v23.4s
+	WORD $0x4e36cd86 // fmla v6.4s, v12.4s, v22.4s
+	WORD $0x4e37cda7 // fmla v7.4s, v13.4s, v23.4s
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R7<<0, R10, R20
+	MOVD $0(R20), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F22, F23)
+	WORD $0x4e36ce42 // fmla v2.4s, v18.4s, v22.4s
+	WORD $0x4e37ce63 // fmla v3.4s, v19.4s, v23.4s
+	WORD $0x4e36ce04 // fmla v4.4s, v16.4s, v22.4s
+	WORD $0x4e37ce25 // fmla v5.4s, v17.4s, v23.4s
+	WORD $0x4e36cdc6 // fmla v6.4s, v14.4s, v22.4s
+	WORD $0x4e37cde7 // fmla v7.4s, v15.4s, v23.4s
+	WORD $0x4e36cd88 // fmla v8.4s, v12.4s, v22.4s
+	WORD $0x4e37cda9 // fmla v9.4s, v13.4s, v23.4s
+	ADD R6<<2, R10, R21
+	MOVD $0(R21), R12
+	FSTPQ (F0, F1), 16(RSP)
+	MOVD $0(R12), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F22, F23)
+	WORD $0x4e36ce82 // fmla v2.4s, v20.4s, v22.4s
+	WORD $0x4e37cea3 // fmla v3.4s, v21.4s, v23.4s
+	WORD $0x4e36ce44 // fmla v4.4s, v18.4s, v22.4s
+	WORD $0x4e37ce65 // fmla v5.4s, v19.4s, v23.4s
+	WORD $0x4e36ce06 // fmla v6.4s, v16.4s, v22.4s
+	WORD $0x4e37ce27 // fmla v7.4s, v17.4s, v23.4s
+	WORD $0x4e36cdc8 // fmla v8.4s, v14.4s, v22.4s
+	WORD $0x4e37cde9 // fmla v9.4s, v15.4s, v23.4s
+	WORD $0x4e36cd8a // fmla v10.4s, v12.4s, v22.4s
+	WORD $0x4e37cdab // fmla v11.4s, v13.4s, v23.4s
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R6<<0, R12, R22
+	MOVD $0(R22), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F12, F13)
+	WORD $0x4e2cce08 // fmla v8.4s, v16.4s, v12.4s
+	WORD $0x4e2dce29 // fmla v9.4s, v17.4s, v13.4s
+	WORD $0x4e2ccdca // fmla v10.4s, v14.4s, v12.4s
+	WORD $0x4e2dcdeb // fmla v11.4s, v15.4s, v13.4s
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R6<<1, R12, R23
+	MOVD $0(R23), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F12, F13)
+	WORD $0x4e2cce0a // fmla v10.4s, v16.4s, v12.4s
+	WORD $0x4e2dce2b // fmla v11.4s, v17.4s, v13.4s
+	MOVD columns+48(FP), R16
+	CMP $7, R16
+	BLE size5_stride1_pixels5_padding2_few_piece0_next
+	MOVD columns+48(FP), R16
+	CMP $8, R16
+	BLE size5_stride1_pixels5_padding2_few_piece0_next
+size5_stride1_pixels5_padding2_few_piece0_next:
+	MOVD xRow+96(FP), R12
+	LSL $2, R12
+	ADD R12, R10
+	ADD $1, R9
+	CMP $3, R9
+	BEQ size5_stride1_pixels5_padding2_few_piece0_end
+	MOVD rows+40(FP), R17
+	CMP R17, R9
+	BLT size5_stride1_pixels5_padding2_few_piece0_row
+size5_stride1_pixels5_padding2_few_piece0_end:
+	MOVD xRow+96(FP), R10
+	MOVD R8, R9
+	MUL R9, R10
+	ADD R10<<2, R0, R19
+	MOVD $0(R19), R10
+	MOVD $5, R16
+	MUL R16, R9, R11
+	MUL R6, R11
+	ADD R1, R11
+size5_stride1_pixels5_padding2_few_piece1_row:
+	ADD R6, R11
+	ADD R6, R11
+	ADD R6, R11
+	FSTPQ (F0, F1), 16(RSP)
+	MOVD $0(R11), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F12, F13)
+	ADD R6, R11
+	FSTPQ (F0, F1), 16(RSP)
+	MOVD $0(R11), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F14, F15)
+	ADD R6, R11
+	ADD R6<<2, R10, R19
+	MOVD $0(R19), R12
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R6<<0, R12, R20
+	MOVD $0(R20), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F16, F17)
+	WORD $0x4e30cdc4 // fmla v4.4s, v14.4s, v16.4s
+	WORD $0x4e31cde5 // fmla v5.4s, v15.4s, v17.4s
+	WORD $0x4e30cd86 // fmla v6.4s, v12.4s, v16.4s
+	WORD $0x4e31cda7 // fmla v7.4s, v13.4s, v17.4s
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R6<<1, R12, R21
+	MOVD $0(R21), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F16, F17)
+	WORD $0x4e30cdc6 // fmla v6.4s, v14.4s, v16.4s
+	WORD $0x4e31cde7 // fmla v7.4s, v15.4s, v17.4s
+	WORD $0x4e30cd88 // fmla v8.4s, v12.4s, v16.4s
+	WORD $0x4e31cda9 // fmla v9.4s, v13.4s, v17.4s
+	MOVD columns+48(FP), R16
+	CMP $7, R16
+	BLE size5_stride1_pixels5_padding2_few_piece1_next
+	FSTPQ (F0, F1), 16(RSP)
+	ADD R7<<0, R12, R22
+	MOVD $0(R22), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F16, F17)
+	WORD $0x4e30cdc8 // fmla v8.4s, v14.4s, v16.4s
+	WORD $0x4e31cde9 // fmla v9.4s, v15.4s, v17.4s
+	WORD $0x4e30cd8a // fmla v10.4s, v12.4s, v16.4s
+	WORD $0x4e31cdab // fmla v11.4s, v13.4s, v17.4s
+	MOVD columns+48(FP), R16
+	CMP $8, R16
+	BLE size5_stride1_pixels5_padding2_few_piece1_next
+	ADD R6<<2, R12, R23
+	MOVD $0(R23), R12
+	FSTPQ (F0, F1), 16(RSP)
+	MOVD $0(R12), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F12, F13)
+	WORD $0x4e2ccdca // fmla v10.4s, v14.4s, v12.4s
+	WORD $0x4e2dcdeb // fmla v11.4s, v15.4s, v13.4s
+size5_stride1_pixels5_padding2_few_piece1_next:
+	MOVD xRow+96(FP), R12
+	LSL $2, R12
+	ADD R12, R10
+	ADD $1, R9
+	CMP $3, R9
+	BEQ size5_stride1_pixels5_padding2_few_piece1_end
+	MOVD rows+40(FP), R17
+	CMP R17, R9
+	BLT size5_stride1_pixels5_padding2_few_piece1_row
+size5_stride1_pixels5_padding2_few_piece1_end:
+	ADD $3, R8
+	MOVD rows+40(FP), R17
+	CMP R17, R8
+	BLT size5_stride1_pixels5_padding2_few_pieces
+	FSTPQ (F0, F1), 16(RSP)
+	MOVD $0(R2), R4
+	CALL load8<>(SB)
+	FLDPQ 16(RSP), (F12, F13)
+	WORD $0x4e2cd442 // fadd v2.4s, v2.4s, v12.4s
+	WORD $0x4e2dd463 // fadd v3.4s, v3.4s, v13.4s
+	WORD $0x4e2cd484 // fadd v4.4s, v4.4s, v12.4s
+	WORD $0x4e2dd4a5 // fadd v5.4s, v5.4s, v13.4s
+	WORD $0x4e2cd4c6 // fadd v6.4s, v6.4s, v12.4s
+	WORD $0x4e2dd4e7 // fadd v7.4s, v7.4s, v13.4s
+	WORD $0x4e2cd508 // fadd v8.4s, v8.4s, v12.4s
+	WORD $0x4e2dd529 // fadd v9.4s, v9.4s, v13.4s
+	WORD $0x4e2cd54a // fadd v10.4s, v10.4s, v12.4s
+	WORD $0x4e2dd56b // fadd v11.4s, v11.4s, v13.4s
+	MOVBU act+176(FP), R8
+	MOVBU R8, R8
+	CMPW $0, R8
+	BEQ size5_stride1_pixels5_padding2_few_activated
+	CMPW $1, R8
+	BNE size5_stride1_pixels5_padding2_few_act2
+	WORD $0x6f00e40c // movi v12.2d, #0
+	WORD $0x6ea2e58d // fcmgt v13.4s, v12.4s, v2.4s
+	VMOV V12.B16, V14.B16
+	WORD $0x6eed1c4e // bif v14.16b, v2.16b, v13.16b
+	WORD $0x6ea3e582 // fcmgt v2.4s, v12.4s, v3.4s
+	VMOV V12.B16, V13.B16
+	WORD $0x6ee21c6d // bif v13.16b, v3.16b, v2.16b
+	VMOV V14.B16, V2.B16
+	VMOV V13.B16, V3.B16
+	WORD $0x6ea4e58d // fcmgt v13.4s, v12.4s, v4.4s
+	VMOV V12.B16, V14.B16
+	WORD $0x6eed1c8e // bif v14.16b, v4.16b, v13.16b
+	WORD $0x6ea5e584 // fcmgt v4.4s, v12.4s, v5.4s
+	VMOV V12.B16, V13.B16
+	WORD $0x6ee41cad // bif v13.16b, v5.16b, v4.16b
+	VMOV V14.B16, V4.B16
+	VMOV V13.B16, V5.B16
+	WORD $0x6ea6e58d // fcmgt v13.4s, v12.4s, v6.4s
+	VMOV V12.B16, V14.B16
+	WORD $0x6eed1cce // bif v14.16b, v6.16b, v13.16b
+	WORD $0x6ea7e586 // fcmgt v6.4s, v12.4s, v7.4s
+	VMOV V12.B16, V13.B16
+	WORD $0x6ee61ced // bif v13.16b, v7.16b, v6.16b
+	VMOV V14.B16, V6.B16
+	VMOV V13.B16, V7.B16
+	WORD $0x6ea8e58d // fcmgt v13.4s, v12.4s, v8.4s
+	VMOV V12.B16, V14.B16
+	WORD $0x6eed1d0e // bif v14.16b, v8.16b, v13.16b
+	WORD $0x6ea9e588 // fcmgt v8.4s, v12.4s, v9.4s
+	VMOV V12.B16, V13.B16
+	WORD $0x6ee81d2d // bif v13.16b, v9.16b, v8.16b
+	VMOV V14.B16, V8.B16
+	VMOV V13.B16, V9.B16
+	WORD $0x6eaae58d // fcmgt v13.4s, v12.4s, v10.4s
+	VMOV V12.B16, V14.B16
+	WORD $0x6eed1d4e // bif v14.16b, v10.16b, v13.16b
+	WORD $0x6eabe58a // fcmgt v10.4s, v12.4s, v11.4s
+	WORD $0x6eea1d6c // bif v12.16b, v11.16b, v10.16b
+	VMOV V14.B16, V10.B16
+	VMOV V12.B16, V11.B16
+	B size5_stride1_pixels5_padding2_few_activated
+size5_stride1_pixels5_padding2_few_act2:
+	CMPW $2, R8
+	BNE size5_stride1_pixels5_padding2_few_act3
+	WORD $0x6f00e40c // movi v12.2d, #0
+	MOVD $constant0<>(SB), R19
+	FMOVS 0(R19), F13
+	WORD $0x4e0405ad // dup v13.4s, v13.s[0]
+	WORD $0x6ea2e58e // fcmgt v14.4s, v12.4s, v2.4s
+	VMOV V12.B16, V15.B16
+	WORD $0x6eee1c4f // bif v15.16b, v2.16b, v14.16b
+	WORD $0x6ea3e582 // fcmgt v2.4s, v12.4s, v3.4s
+	VMOV V12.B16, V14.B16
+	WORD $0x6ee21c6e // bif v14.16b, v3.16b, v2.16b
+	WORD $0x6eade5e3 // fcmgt v3.4s, v15.4s, v13.4s
+	VMOV V13.B16, V2.B16
+	WORD $0x6ee31de2 // bif v2.16b, v15.16b, v3.16b
+	WORD $0x6eade5cf // fcmgt v15.4s, v14.4s, v13.4s
+	VMOV V13.B16, V3.B16
+	WORD $0x6eef1dc3 // bif v3.16b, v14.16b, v15.16b
+	WORD $0x6ea4e58e // fcmgt v14.4s, v12.4s, v4.4s
+	VMOV V12.B16, V15.B16
+	WORD $0x6eee1c8f // bif v15.16b, v4.16b, v14.16b
+	WORD $0x6ea5e584 // fcmgt v4.4s, v12.4s, v5.4s
+	VMOV V12.B16, V14.B16
+	WORD $0x6ee41cae // bif v14.16b, v5.16b, v4.16b
+	WORD $0x6eade5e5 // fcmgt v5.4s, v15.4s, v13.4s
+	VMOV V13.B16, V4.B16
+	WORD $0x6ee51de4 // bif v4.16b, v15.16b, v5.16b
+	WORD $0x6eade5cf // fcmgt v15.4s, v14.4s, v13.4s
+	VMOV V13.B16, V5.B16
+	WORD $0x6eef1dc5 // bif v5.16b, v14.16b, v15.16b
+	WORD $0x6ea6e58e // fcmgt v14.4s, v12.4s, v6.4s
+	VMOV V12.B16, V15.B16
+	WORD $0x6eee1ccf // bif v15.16b, v6.16b, v14.16b
+	WORD $0x6ea7e586 // fcmgt v6.4s, v12.4s, v7.4s
+	VMOV V12.B16, V14.B16
+	WORD $0x6ee61cee // bif v14.16b, v7.16b, v6.16b
+	WORD $0x6eade5e7 // fcmgt v7.4s, v15.4s, v13.4s
+	VMOV V13.B16, V6.B16
+	WORD $0x6ee71de6 // bif v6.16b, v15.16b, v7.16b
+	WORD $0x6eade5cf // fcmgt v15.4s, v14.4s, v13.4s
+	VMOV V13.B16, V7.B16
+	WORD $0x6eef1dc7 // bif v7.16b, v14.16b, v15.16b
+	WORD $0x6ea8e58e // fcmgt v14.4s, v12.4s, v8.4s
+	VMOV V12.B16, V15.B16
+	WORD $0x6eee1d0f // bif v15.16b, v8.16b, v14.16b
+	WORD $0x6ea9e588 // fcmgt v8.4s, v12.4s, v9.4s
+	VMOV V12.B16, V14.B16
+	WORD $0x6ee81d2e // bif v14.16b, v9.16b, v8.16b
+	WORD $0x6eade5e9 // fcmgt v9.4s, v15.4s, v13.4s
+	VMOV V13.B16, V8.B16
+	WORD $0x6ee91de8 // bif v8.16b, v15.16b, v9.16b
+	WORD $0x6eade5cf // fcmgt v15.4s, v14.4s, v13.4s
+	VMOV V13.B16, V9.B16
+	WORD $0x6eef1dc9 // bif v9.16b, v14.16b, v15.16b
+	WORD $0x6eaae58e // fcmgt v14.4s, v12.4s, v10.4s
+	VMOV V12.B16, V15.B16
+	WORD $0x6eee1d4f // bif v15.16b, v10.16b, v14.16b
+	WORD $0x6eabe58a // fcmgt v10.4s, v12.4s, v11.4s
+	WORD $0x6eea1d6c // bif v12.16b, v11.16b, v10.16b
+	WORD $0x6eade5eb // fcmgt v11.4s, v15.4s, v13.4s
+	VMOV V13.B16, V10.B16
+	WORD $0x6eeb1dea // bif v10.16b, v15.16b, v11.16b
+	WORD $0x6eade58b // fcmgt v11.4s, v12.4s, v13.4s
+	WORD $0x6eeb1d8d // bif v13.16b, v12.16b, v11.16b
+	VMOV V13.B16, V11.B16
+	B size5_stride1_pixels5_padding2_few_activated
+size5_stride1_pixels5_padding2_few_act3:
+	CMPW $3, R8
+	BNE size5_stride1_pixels5_padding2_few_act4
+	MOVD $constant1<>(SB), R19
+	FMOVS 0(R19), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x4e2cd44d // fadd v13.4s, v2.4s, v12.4s
+	WORD $0x4e2cd46c // fadd v12.4s, v3.4s, v12.4s
+	WORD $0x6f00e40e // movi v14.2d, #0
+	WORD $0x6eade5cf // fcmgt v15.4s, v14.4s, v13.4s
+	VMOV V14.B16, V16.B16
+	WORD $0x6eef1db0 // bif v16.16b, v13.16b, v15.16b
+	WORD $0x6eace5cd // fcmgt v13.4s, v14.4s, v12.4s
+	WORD $0x6eed1d8e // bif v14.16b, v12.16b, v13.16b
+	MOVD $constant0<>(SB), R20
+	FMOVS 0(R20), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x6eace60d // fcmgt v13.4s, v16.4s, v12.4s
+	VMOV V12.B16, V15.B16
+	WORD $0x6eed1e0f // bif v15.16b, v16.16b, v13.16b
+	WORD $0x6eace5cd // fcmgt v13.4s, v14.4s, v12.4s
+	WORD $0x6eed1dcc // bif v12.16b, v14.16b, v13.16b
+	WORD $0x6e2fdc42 // fmul v2.4s, v2.4s, v15.4s
+	WORD $0x6e2cdc63 // fmul v3.4s, v3.4s, v12.4s
+	MOVD $constant2<>(SB), R21
+	FMOVS 0(R21), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x6e2cdc42 // fmul v2.4s, v2.4s, v12.4s
+	WORD $0x6e2cdc63 // fmul v3.4s, v3.4s, v12.4s
+	FMOVS 0(R19), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x4e2cd48d // fadd v13.4s, v4.4s, v12.4s
+	WORD $0x4e2cd4ac // fadd v12.4s, v5.4s, v12.4s
+	WORD $0x6f00e40e // movi v14.2d, #0
+	WORD $0x6eade5cf // fcmgt v15.4s, v14.4s, v13.4s
+	VMOV V14.B16, V16.B16
+	WORD $0x6eef1db0 // bif v16.16b, v13.16b, v15.16b
+	WORD $0x6eace5cd // fcmgt v13.4s, v14.4s, v12.4s
+	WORD $0x6eed1d8e // bif v14.16b, v12.16b, v13.16b
+	FMOVS 0(R20), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x6eace60d // fcmgt v13.4s, v16.4s, v12.4s
+	VMOV V12.B16, V15.B16
+	WORD $0x6eed1e0f // bif v15.16b, v16.16b, v13.16b
+	WORD $0x6eace5cd // fcmgt v13.4s, v14.4s, v12.4s
+	WORD $0x6eed1dcc // bif v12.16b, v14.16b, v13.16b
+	WORD $0x6e2fdc84 // fmul v4.4s, v4.4s, v15.4s
+	WORD $0x6e2cdca5 // fmul v5.4s, v5.4s, v12.4s
+	FMOVS 0(R21), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x6e2cdc84 // fmul v4.4s, v4.4s, v12.4s
+	WORD $0x6e2cdca5 // fmul v5.4s, v5.4s, v12.4s
+	FMOVS 0(R19), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x4e2cd4cd // fadd v13.4s, v6.4s, v12.4s
+	WORD $0x4e2cd4ec // fadd v12.4s, v7.4s, v12.4s
+	WORD $0x6f00e40e // movi v14.2d, #0
+	WORD $0x6eade5cf // fcmgt v15.4s, v14.4s, v13.4s
+	VMOV V14.B16, V16.B16
+	WORD $0x6eef1db0 // bif v16.16b, v13.16b, v15.16b
+	WORD $0x6eace5cd // fcmgt v13.4s, v14.4s, v12.4s
+	WORD $0x6eed1d8e // bif v14.16b, v12.16b, v13.16b
+	FMOVS 0(R20), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x6eace60d // fcmgt v13.4s, v16.4s, v12.4s
+	VMOV V12.B16, V15.B16
+	WORD $0x6eed1e0f // bif v15.16b, v16.16b, v13.16b
+	WORD $0x6eace5cd // fcmgt v13.4s, v14.4s, v12.4s
+	WORD $0x6eed1dcc // bif v12.16b, v14.16b, v13.16b
+	WORD $0x6e2fdcc6 // fmul v6.4s, v6.4s, v15.4s
+	WORD $0x6e2cdce7 // fmul v7.4s, v7.4s, v12.4s
+	FMOVS 0(R21), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x6e2cdcc6 // fmul v6.4s, v6.4s, v12.4s
+	WORD $0x6e2cdce7 // fmul v7.4s, v7.4s, v12.4s
+	FMOVS 0(R19), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x4e2cd50d // fadd v13.4s, v8.4s, v12.4s
+	WORD $0x4e2cd52c // fadd v12.4s, v9.4s, v12.4s
+	WORD $0x6f00e40e // movi v14.2d, #0
+	WORD $0x6eade5cf // fcmgt v15.4s, v14.4s, v13.4s
+	VMOV V14.B16, V16.B16
+	WORD $0x6eef1db0 // bif v16.16b, v13.16b, v15.16b
+	WORD $0x6eace5cd // fcmgt v13.4s, v14.4s, v12.4s
+	WORD $0x6eed1d8e // bif v14.16b, v12.16b, v13.16b
+	FMOVS 0(R20), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x6eace60d // fcmgt v13.4s, v16.4s, v12.4s
+	VMOV V12.B16, V15.B16
+	WORD $0x6eed1e0f // bif v15.16b, v16.16b, v13.16b
+	WORD $0x6eace5cd // fcmgt v13.4s, v14.4s, v12.4s
+	WORD $0x6eed1dcc // bif v12.16b, v14.16b, v13.16b
+	WORD $0x6e2fdd08 // fmul v8.4s, v8.4s, v15.4s
+	WORD $0x6e2cdd29 // fmul v9.4s, v9.4s, v12.4s
+	FMOVS 0(R21), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x6e2cdd08 // fmul v8.4s, v8.4s, v12.4s
+	WORD $0x6e2cdd29 // fmul v9.4s, v9.4s, v12.4s
+	FMOVS 0(R19), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x4e2cd54d // fadd v13.4s, v10.4s, v12.4s
+	WORD $0x4e2cd56c // fadd v12.4s, v11.4s, v12.4s
+	WORD $0x6f00e40e // movi v14.2d, #0
+	WORD $0x6eade5cf // fcmgt v15.4s, v14.4s, v13.4s
+	VMOV V14.B16, V16.B16
+	WORD $0x6eef1db0 // bif v16.16b, v13.16b, v15.16b
+	WORD $0x6eace5cd // fcmgt v13.4s, v14.4s, v12.4s
+	WORD $0x6eed1d8e // bif v14.16b, v12.16b, v13.16b
+	FMOVS 0(R20), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x6eace60d // fcmgt v13.4s, v16.4s, v12.4s
+	VMOV V12.B16, V15.B16
+	WORD $0x6eed1e0f // bif v15.16b, v16.16b, v13.16b
+	WORD $0x6eace5cd // fcmgt v13.4s, v14.4s, v12.4s
+	WORD $0x6eed1dcc // bif v12.16b, v14.16b, v13.16b
+	WORD $0x6e2fdd4a // fmul v10.4s, v10.4s, v15.4s
+	WORD $0x6e2cdd6b // fmul v11.4s, v11.4s, v12.4s
+	FMOVS 0(R21), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x6e2cdd4a // fmul v10.4s, v10.4s, v12.4s
+	WORD $0x6e2cdd6b // fmul v11.4s, v11.4s, v12.4s
+	B size5_stride1_pixels5_padding2_few_activated
+size5_stride1_pixels5_padding2_few_act4:
+	MOVD $constant1<>(SB), R19
+	FMOVS 0(R19), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x4e2cd442 // fadd v2.4s, v2.4s, v12.4s
+	WORD $0x4e2cd463 // fadd v3.4s, v3.4s, v12.4s
+	WORD $0x6f00e40c // movi v12.2d, #0
+	WORD $0x6ea2e58d // fcmgt v13.4s, v12.4s, v2.4s
+	VMOV V12.B16, V14.B16
+	WORD $0x6eed1c4e // bif v14.16b, v2.16b, v13.16b
+	WORD $0x6ea3e582 // fcmgt v2.4s, v12.4s, v3.4s
+	WORD $0x6ee21c6c // bif v12.16b, v3.16b, v2.16b
+	MOVD $constant0<>(SB), R20
+	FMOVS 0(R20), F2
+	WORD $0x4e040443 // dup v3.4s, v2.s[0]
+	WORD $0x6ea3e5c2 // fcmgt v2.4s, v14.4s, v3.4s
+	VMOV V3.B16, V13.B16
+	WORD $0x6ee21dcd // bif v13.16b, v14.16b, v2.16b
+	WORD $0x6ea3e582 // fcmgt v2.4s, v12.4s, v3.4s
+	WORD $0x6ee21d83 // bif v3.16b, v12.16b, v2.16b
+	MOVD $constant2<>(SB), R21
+	FMOVS 0(R21), F2
+	WORD $0x4e04044c // dup v12.4s, v2.s[0]
+	WORD $0x6e2cdda2 // fmul v2.4s, v13.4s, v12.4s
+	WORD $0x6e2cdc63 // fmul v3.4s, v3.4s, v12.4s
+	FMOVS 0(R19), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x4e2cd484 // fadd v4.4s, v4.4s, v12.4s
+	WORD $0x4e2cd4a5 // fadd v5.4s, v5.4s, v12.4s
+	WORD $0x6f00e40c // movi v12.2d, #0
+	WORD $0x6ea4e58d // fcmgt v13.4s, v12.4s, v4.4s
+	VMOV V12.B16, V14.B16
+	WORD $0x6eed1c8e // bif v14.16b, v4.16b, v13.16b
+	WORD $0x6ea5e584 // fcmgt v4.4s, v12.4s, v5.4s
+	WORD $0x6ee41cac // bif v12.16b, v5.16b, v4.16b
+	FMOVS 0(R20), F4
+	WORD $0x4e040485 // dup v5.4s, v4.s[0]
+	WORD $0x6ea5e5c4 // fcmgt v4.4s, v14.4s, v5.4s
+	VMOV V5.B16, V13.B16
+	WORD $0x6ee41dcd // bif v13.16b, v14.16b, v4.16b
+	WORD $0x6ea5e584 // fcmgt v4.4s, v12.4s, v5.4s
+	WORD $0x6ee41d85 // bif v5.16b, v12.16b, v4.16b
+	FMOVS 0(R21), F4
+	WORD $0x4e04048c // dup v12.4s, v4.s[0]
+	WORD $0x6e2cdda4 // fmul v4.4s, v13.4s, v12.4s
+	WORD $0x6e2cdca5 // fmul v5.4s, v5.4s, v12.4s
+	FMOVS 0(R19), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x4e2cd4c6 // fadd v6.4s, v6.4s, v12.4s
+	WORD $0x4e2cd4e7 // fadd v7.4s, v7.4s, v12.4s
+	WORD $0x6f00e40c // movi v12.2d, #0
+	WORD $0x6ea6e58d // fcmgt v13.4s, v12.4s, v6.4s
+	VMOV V12.B16, V14.B16
+	WORD $0x6eed1cce // bif v14.16b, v6.16b, v13.16b
+	WORD $0x6ea7e586 // fcmgt v6.4s, v12.4s, v7.4s
+	WORD $0x6ee61cec // bif v12.16b, v7.16b, v6.16b
+	FMOVS 0(R20), F6
+	WORD $0x4e0404c7 // dup v7.4s, v6.s[0]
+	WORD $0x6ea7e5c6 // fcmgt v6.4s, v14.4s, v7.4s
+	VMOV V7.B16, V13.B16
+	WORD $0x6ee61dcd // bif v13.16b, v14.16b, v6.16b
+	WORD $0x6ea7e586 // fcmgt v6.4s, v12.4s, v7.4s
+	WORD $0x6ee61d87 // bif v7.16b, v12.16b, v6.16b
+	FMOVS 0(R21), F6
+	WORD $0x4e0404cc // dup v12.4s, v6.s[0]
+	WORD $0x6e2cdda6 // fmul v6.4s, v13.4s, v12.4s
+	WORD $0x6e2cdce7 // fmul v7.4s, v7.4s, v12.4s
+	FMOVS 0(R19), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x4e2cd508 // fadd v8.4s, v8.4s, v12.4s
+	WORD $0x4e2cd529 // fadd v9.4s, v9.4s, v12.4s
+	WORD $0x6f00e40c // movi v12.2d, #0
+	WORD $0x6ea8e58d // fcmgt v13.4s, v12.4s, v8.4s
+	VMOV V12.B16, V14.B16
+	WORD $0x6eed1d0e // bif v14.16b, v8.16b, v13.16b
+	WORD $0x6ea9e588 // fcmgt v8.4s, v12.4s, v9.4s
+	WORD $0x6ee81d2c // bif v12.16b, v9.16b, v8.16b
+	FMOVS 0(R20), F8
+	WORD $0x4e040509 // dup v9.4s, v8.s[0]
+	WORD $0x6ea9e5c8 // fcmgt v8.4s, v14.4s, v9.4s
+	VMOV V9.B16, V13.B16
+	WORD $0x6ee81dcd // bif v13.16b, v14.16b, v8.16b
+	WORD $0x6ea9e588 // fcmgt v8.4s, v12.4s, v9.4s
+	WORD $0x6ee81d89 // bif v9.16b, v12.16b, v8.16b
+	FMOVS 0(R21), F8
+	WORD $0x4e04050c // dup v12.4s, v8.s[0]
+	WORD $0x6e2cdda8 // fmul v8.4s, v13.4s, v12.4s
+	WORD $0x6e2cdd29 // fmul v9.4s, v9.4s, v12.4s
+	FMOVS 0(R19), F12
+	WORD $0x4e04058c // dup v12.4s, v12.s[0]
+	WORD $0x4e2cd54a // fadd v10.4s, v10.4s, v12.4s
+	WORD $0x4e2cd56b // fadd v11.4s, v11.4s, v12.4s
+	WORD $0x6f00e40c // movi v12.2d, #0
+	WORD $0x6eaae58d // fcmgt v13.4s, v12.4s, v10.4s
+	VMOV V12.B16, V14.B16
+	WORD $0x6eed1d4e // bif v14.16b, v10.16b, v13.16b
+	WORD $0x6eabe58a // fcmgt v10.4s, v12.4s, v11.4s
+	WORD $0x6eea1d6c // bif v12.16b, v11.16b, v10.16b
+	FMOVS 0(R20), F10
+	WORD $0x4e04054b // dup v11.4s, v10.s[0]
+	WORD $0x6eabe5ca // fcmgt v10.4s, v14.4s, v11.4s
+	VMOV V11.B16, V13.B16
+	WORD $0x6eea1dcd // bif v13.16b, v14.16b, v10.16b
+	WORD $0x6eabe58a // fcmgt v10.4s, v12.4s, v11.4s
+	WORD $0x6eea1d8b // bif v11.16b, v12.16b, v10.16b
+	FMOVS 0(R21), F10
+	WORD $0x4e04054c // dup v12.4s, v10.s[0]
+	WORD $0x6e2cddaa // fmul v10.4s, v13.4s, v12.4s
+	WORD $0x6e2cdd6b // fmul v11.4s, v11.4s, v12.4s
+size5_stride1_pixels5_padding2_few_activated:
+	FSTPQ (F0, F1), 16(RSP)
+	FSTPQ (F2, F3), 48(RSP)
+	MOVD $0(R3), R4
+	CALL store8<>(SB)
+	FSTPQ (F0, F1), 16(RSP)
+	FSTPQ (F4, F5), 48(RSP)
+	ADD R6<<0, R3, R19
+	MOVD $0(R19), R4
+	CALL store8<>(SB)
+	FSTPQ (F0, F1), 16(RSP)
+	FSTPQ (F6, F7), 48(RSP)
+	ADD R6<<1, R3, R20
+	MOVD $0(R20), R4
+	CALL store8<>(SB)
+	FSTPQ (F0, F1), 16(RSP)
+	FSTPQ (F8, F9), 48(RSP)
+	ADD R7<<0, R3, R21
+	MOVD $0(R21), R4
+	CALL store8<>(SB)
+	ADD R6<<2, R3, R22
+	MOVD $0(R22), R6
+	FSTPQ (F0, F1), 16(RSP)
+	FSTPQ (F10, F11), 48(RSP)
+	MOVD $0(R6), R4
+	CALL store8<>(SB)
+	ADD $32, R0
+	ADD $32, R1
+	ADD $32, R2
+	ADD $32, R3
+size5_stride1_pixels5_padding2_end:
+	MOVD c+56(FP), R0
+	MOVD $5, R16
+	MUL R16, R0, R0
+	MOVD x0+88(FP), R16
+	ADD R0, R16
+	MOVD R16, x0+88(FP)
+	LSL $2, R0
+	MOVD y_base+152(FP), R16
+	ADD R0, R16
+	MOVD R16, y_base+152(FP)
+	MOVD tiles+0(FP), R16
+	SUBS $1, R16
+	MOVD R16, tiles+0(FP)
+	BNE size5_stride1_pixels5_padding2_tile
+	RET
+size5_stride1_pixels5_padding2_other:
 	RET
 
 // func depthwiseSumsSIMD(rows int, cols int, c int, count int, x []float32, x0 int, xRow int, xStep int, dy []float32, dw []float32, w0 int, wRow int)
@@ -104580,6 +105760,34 @@ tap:
 end:
 	RET
 
+// func halveRowsSIMD(out []float32, upper []float32, lower []float32)
+TEXT ·halveRowsSIMD(SB), NOSPLIT, $80-72
+	MOVD $table16<>(SB), R19
+	FMOVQ 0(R19), F0
+	MOVD out_base+0(FP), R0
+	MOVD upper_base+24(FP), R1
+	MOVD lower_base+48(FP), R2
+	MOVD out_len+8(FP), R3
+	SUBS $3, R3
+	BLT end
+loop:
+	FMOVQ 0(R1), F1
+	FMOVQ 12(R1), F2
+	WORD $0x4e22d421 // fadd v1.4s, v1.4s, v2.4s
+	FMOVQ 0(R2), F2
+	WORD $0x4e22d421 // fadd v1.4s, v1.4s, v2.4s
+	FMOVQ 12(R2), F2
+	WORD $0x4e22d421 // fadd v1.4s, v1.4s, v2.4s
+	WORD $0x6e20dc21 // fmul v1.4s, v1.4s, v0.4s
+	FMOVQ F1, 0(R0)
+	ADD $12, R0
+	ADD $24, R1
+	ADD $24, R2
+	SUBS $3, R3
+	BGE loop
+end:
+	RET
+
 // func inverseDCTSIMD(block *[64]int32, dst []uint8, stride int)
 TEXT ·inverseDCTSIMD(SB), NOSPLIT, $80-40
 	MOVD block+0(FP), R0
@@ -104589,13 +105797,13 @@ TEXT ·inverseDCTSIMD(SB), NOSPLIT, $80-40
 	FLDPQ 224(R0), (F6, F7)
 	WORD $0x4ea084c8 // add v8.4s, v6.4s, v0.4s
 	WORD $0x4ea184e9 // add v9.4s, v7.4s, v1.4s
-	MOVD $table16<>(SB), R19
+	MOVD $table17<>(SB), R19
 	FLDPQ 0(R19), (F10, F11)
 	WORD $0x4eaa9d08 // mul v8.4s, v8.4s, v10.4s
 	WORD $0x4eab9d29 // mul v9.4s, v9.4s, v11.4s
 	WORD $0x4ea2848a // add v10.4s, v4.4s, v2.4s
 	WORD $0x4ea384ab // add v11.4s, v5.4s, v3.4s
-	MOVD $table17<>(SB), R20
+	MOVD $table18<>(SB), R20
 	FLDPQ 0(R20), (F12, F13)
 	WORD $0x4eac9d4a // mul v10.4s, v10.4s, v12.4s
 	WORD $0x4ead9d6b // mul v11.4s, v11.4s, v13.4s
@@ -104605,23 +105813,23 @@ TEXT ·inverseDCTSIMD(SB), NOSPLIT, $80-40
 	WORD $0x4ea184af // add v15.4s, v5.4s, v1.4s
 	WORD $0x4eae8590 // add v16.4s, v12.4s, v14.4s
 	WORD $0x4eaf85b1 // add v17.4s, v13.4s, v15.4s
-	MOVD $table18<>(SB), R21
+	MOVD $table19<>(SB), R21
 	FLDPQ 0(R21), (F18, F19)
 	WORD $0x4eb29e10 // mul v16.4s, v16.4s, v18.4s
 	WORD $0x4eb39e31 // mul v17.4s, v17.4s, v19.4s
-	MOVD $table19<>(SB), R22
+	MOVD $table20<>(SB), R22
 	FLDPQ 0(R22), (F18, F19)
 	WORD $0x4eb29d8c // mul v12.4s, v12.4s, v18.4s
 	WORD $0x4eb39dad // mul v13.4s, v13.4s, v19.4s
 	WORD $0x6eac860c // sub v12.4s, v16.4s, v12.4s
 	WORD $0x6ead862d // sub v13.4s, v17.4s, v13.4s
-	MOVD $table20<>(SB), R23
+	MOVD $table21<>(SB), R23
 	FLDPQ 0(R23), (F18, F19)
 	WORD $0x4eb29dce // mul v14.4s, v14.4s, v18.4s
 	WORD $0x4eb39def // mul v15.4s, v15.4s, v19.4s
 	WORD $0x6eae860e // sub v14.4s, v16.4s, v14.4s
 	WORD $0x6eaf862f // sub v15.4s, v17.4s, v15.4s
-	MOVD $table21<>(SB), R24
+	MOVD $table22<>(SB), R24
 	FLDPQ 0(R24), (F16, F17)
 	WORD $0x4eb09c00 // mul v0.4s, v0.4s, v16.4s
 	WORD $0x4eb19c21 // mul v1.4s, v1.4s, v17.4s
@@ -104629,7 +105837,7 @@ TEXT ·inverseDCTSIMD(SB), NOSPLIT, $80-40
 	WORD $0x4ea98421 // add v1.4s, v1.4s, v9.4s
 	WORD $0x4eae8400 // add v0.4s, v0.4s, v14.4s
 	WORD $0x4eaf8421 // add v1.4s, v1.4s, v15.4s
-	MOVD $table22<>(SB), R25
+	MOVD $table23<>(SB), R25
 	FLDPQ 0(R25), (F16, F17)
 	WORD $0x4eb09c42 // mul v2.4s, v2.4s, v16.4s
 	WORD $0x4eb19c63 // mul v3.4s, v3.4s, v17.4s
@@ -104637,7 +105845,7 @@ TEXT ·inverseDCTSIMD(SB), NOSPLIT, $80-40
 	WORD $0x4eab8463 // add v3.4s, v3.4s, v11.4s
 	WORD $0x4eac8442 // add v2.4s, v2.4s, v12.4s
 	WORD $0x4ead8463 // add v3.4s, v3.4s, v13.4s
-	MOVD $table23<>(SB), R26
+	MOVD $table24<>(SB), R26
 	FLDPQ 0(R26), (F16, F17)
 	WORD $0x4eb09c84 // mul v4.4s, v4.4s, v16.4s
 	WORD $0x4eb19ca5 // mul v5.4s, v5.4s, v17.4s
@@ -104645,7 +105853,7 @@ TEXT ·inverseDCTSIMD(SB), NOSPLIT, $80-40
 	WORD $0x4eab84a5 // add v5.4s, v5.4s, v11.4s
 	WORD $0x4eae8484 // add v4.4s, v4.4s, v14.4s
 	WORD $0x4eaf84a5 // add v5.4s, v5.4s, v15.4s
-	MOVD $table24<>(SB), R19
+	MOVD $table25<>(SB), R19
 	FLDPQ 0(R19), (F10, F11)
 	WORD $0x4eaa9cc6 // mul v6.4s, v6.4s, v10.4s
 	WORD $0x4eab9ce7 // mul v7.4s, v7.4s, v11.4s
@@ -104659,17 +105867,17 @@ TEXT ·inverseDCTSIMD(SB), NOSPLIT, $80-40
 	FLDPQ 192(R0), (F14, F15)
 	WORD $0x4eae8550 // add v16.4s, v10.4s, v14.4s
 	WORD $0x4eaf8571 // add v17.4s, v11.4s, v15.4s
-	MOVD $table25<>(SB), R20
+	MOVD $table26<>(SB), R20
 	FLDPQ 0(R20), (F18, F19)
 	WORD $0x4eb29e10 // mul v16.4s, v16.4s, v18.4s
 	WORD $0x4eb39e31 // mul v17.4s, v17.4s, v19.4s
-	MOVD $table27<>(SB), R21
+	MOVD $table28<>(SB), R21
 	FLDPQ 0(R21), (F18, F19)
 	WORD $0x4eb29dce // mul v14.4s, v14.4s, v18.4s
 	WORD $0x4eb39def // mul v15.4s, v15.4s, v19.4s
 	WORD $0x6eae860e // sub v14.4s, v16.4s, v14.4s
 	WORD $0x6eaf862f // sub v15.4s, v17.4s, v15.4s
-	MOVD $table28<>(SB), R22
+	MOVD $table29<>(SB), R22
 	FLDPQ 0(R22), (F18, F19)
 	WORD $0x4eb29d4a // mul v10.4s, v10.4s, v18.4s
 	WORD $0x4eb39d6b // mul v11.4s, v11.4s, v19.4s
@@ -104679,7 +105887,7 @@ TEXT ·inverseDCTSIMD(SB), NOSPLIT, $80-40
 	WORD $0x4ead8531 // add v17.4s, v9.4s, v13.4s
 	WORD $0x4f2d5610 // shl v16.4s, v16.4s, #13
 	WORD $0x4f2d5631 // shl v17.4s, v17.4s, #13
-	MOVD $table26<>(SB), R23
+	MOVD $table27<>(SB), R23
 	FLDPQ 0(R23), (F18, F19)
 	WORD $0x4eb28610 // add v16.4s, v16.4s, v18.4s
 	WORD $0x4eb38631 // add v17.4s, v17.4s, v19.4s
@@ -104838,13 +106046,13 @@ TEXT ·inverseDCTSIMD(SB), NOSPLIT, $80-40
 	FLDPQ 224(R0), (F6, F7)
 	WORD $0x4ea084c8 // add v8.4s, v6.4s, v0.4s
 	WORD $0x4ea184e9 // add v9.4s, v7.4s, v1.4s
-	MOVD $table16<>(SB), R25
+	MOVD $table17<>(SB), R25
 	FLDPQ 0(R25), (F10, F11)
 	WORD $0x4eaa9d08 // mul v8.4s, v8.4s, v10.4s
 	WORD $0x4eab9d29 // mul v9.4s, v9.4s, v11.4s
 	WORD $0x4ea2848a // add v10.4s, v4.4s, v2.4s
 	WORD $0x4ea384ab // add v11.4s, v5.4s, v3.4s
-	MOVD $table17<>(SB), R26
+	MOVD $table18<>(SB), R26
 	FLDPQ 0(R26), (F12, F13)
 	WORD $0x4eac9d4a // mul v10.4s, v10.4s, v12.4s
 	WORD $0x4ead9d6b // mul v11.4s, v11.4s, v13.4s
@@ -104854,23 +106062,23 @@ TEXT ·inverseDCTSIMD(SB), NOSPLIT, $80-40
 	WORD $0x4ea184af // add v15.4s, v5.4s, v1.4s
 	WORD $0x4eae8590 // add v16.4s, v12.4s, v14.4s
 	WORD $0x4eaf85b1 // add v17.4s, v13.4s, v15.4s
-	MOVD $table18<>(SB), R19
+	MOVD $table19<>(SB), R19
 	FLDPQ 0(R19), (F18, F19)
 	WORD $0x4eb29e10 // mul v16.4s, v16.4s, v18.4s
 	WORD $0x4eb39e31 // mul v17.4s, v17.4s, v19.4s
-	MOVD $table19<>(SB), R20
+	MOVD $table20<>(SB), R20
 	FLDPQ 0(R20), (F18, F19)
 	WORD $0x4eb29d8c // mul v12.4s, v12.4s, v18.4s
 	WORD $0x4eb39dad // mul v13.4s, v13.4s, v19.4s
 	WORD $0x6eac860c // sub v12.4s, v16.4s, v12.4s
 	WORD $0x6ead862d // sub v13.4s, v17.4s, v13.4s
-	MOVD $table20<>(SB), R21
+	MOVD $table21<>(SB), R21
 	FLDPQ 0(R21), (F18, F19)
 	WORD $0x4eb29dce // mul v14.4s, v14.4s, v18.4s
 	WORD $0x4eb39def // mul v15.4s, v15.4s, v19.4s
 	WORD $0x6eae860e // sub v14.4s, v16.4s, v14.4s
 	WORD $0x6eaf862f // sub v15.4s, v17.4s, v15.4s
-	MOVD $table21<>(SB), R22
+	MOVD $table22<>(SB), R22
 	FLDPQ 0(R22), (F16, F17)
 	WORD $0x4eb09c00 // mul v0.4s, v0.4s, v16.4s
 	WORD $0x4eb19c21 // mul v1.4s, v1.4s, v17.4s
@@ -104878,7 +106086,7 @@ TEXT ·inverseDCTSIMD(SB), NOSPLIT, $80-40
 	WORD $0x4ea98421 // add v1.4s, v1.4s, v9.4s
 	WORD $0x4eae8400 // add v0.4s, v0.4s, v14.4s
 	WORD $0x4eaf8421 // add v1.4s, v1.4s, v15.4s
-	MOVD $table22<>(SB), R23
+	MOVD $table23<>(SB), R23
 	FLDPQ 0(R23), (F16, F17)
 	WORD $0x4eb09c42 // mul v2.4s, v2.4s, v16.4s
 	WORD $0x4eb19c63 // mul v3.4s, v3.4s, v17.4s
@@ -104886,7 +106094,7 @@ TEXT ·inverseDCTSIMD(SB), NOSPLIT, $80-40
 	WORD $0x4eab8463 // add v3.4s, v3.4s, v11.4s
 	WORD $0x4eac8442 // add v2.4s, v2.4s, v12.4s
 	WORD $0x4ead8463 // add v3.4s, v3.4s, v13.4s
-	MOVD $table23<>(SB), R24
+	MOVD $table24<>(SB), R24
 	FLDPQ 0(R24), (F16, F17)
 	WORD $0x4eb09c84 // mul v4.4s, v4.4s, v16.4s
 	WORD $0x4eb19ca5 // mul v5.4s, v5.4s, v17.4s
@@ -104894,7 +106102,7 @@ TEXT ·inverseDCTSIMD(SB), NOSPLIT, $80-40
 	WORD $0x4eab84a5 // add v5.4s, v5.4s, v11.4s
 	WORD $0x4eae8484 // add v4.4s, v4.4s, v14.4s
 	WORD $0x4eaf84a5 // add v5.4s, v5.4s, v15.4s
-	MOVD $table24<>(SB), R25
+	MOVD $table25<>(SB), R25
 	FLDPQ 0(R25), (F10, F11)
 	WORD $0x4eaa9cc6 // mul v6.4s, v6.4s, v10.4s
 	WORD $0x4eab9ce7 // mul v7.4s, v7.4s, v11.4s
@@ -104908,17 +106116,17 @@ TEXT ·inverseDCTSIMD(SB), NOSPLIT, $80-40
 	FLDPQ 192(R0), (F14, F15)
 	WORD $0x4eae8550 // add v16.4s, v10.4s, v14.4s
 	WORD $0x4eaf8571 // add v17.4s, v11.4s, v15.4s
-	MOVD $table25<>(SB), R26
+	MOVD $table26<>(SB), R26
 	FLDPQ 0(R26), (F18, F19)
 	WORD $0x4eb29e10 // mul v16.4s, v16.4s, v18.4s
 	WORD $0x4eb39e31 // mul v17.4s, v17.4s, v19.4s
-	MOVD $table27<>(SB), R19
+	MOVD $table28<>(SB), R19
 	FLDPQ 0(R19), (F18, F19)
 	WORD $0x4eb29dce // mul v14.4s, v14.4s, v18.4s
 	WORD $0x4eb39def // mul v15.4s, v15.4s, v19.4s
 	WORD $0x6eae860e // sub v14.4s, v16.4s, v14.4s
 	WORD $0x6eaf862f // sub v15.4s, v17.4s, v15.4s
-	MOVD $table28<>(SB), R20
+	MOVD $table29<>(SB), R20
 	FLDPQ 0(R20), (F18, F19)
 	WORD $0x4eb29d4a // mul v10.4s, v10.4s, v18.4s
 	WORD $0x4eb39d6b // mul v11.4s, v11.4s, v19.4s
@@ -104928,7 +106136,7 @@ TEXT ·inverseDCTSIMD(SB), NOSPLIT, $80-40
 	WORD $0x4ead8531 // add v17.4s, v9.4s, v13.4s
 	WORD $0x4f2d5610 // shl v16.4s, v16.4s, #13
 	WORD $0x4f2d5631 // shl v17.4s, v17.4s, #13
-	MOVD $table29<>(SB), R21
+	MOVD $table30<>(SB), R21
 	FLDPQ 0(R21), (F18, F19)
 	WORD $0x4eb28610 // add v16.4s, v16.4s, v18.4s
 	WORD $0x4eb38631 // add v17.4s, v17.4s, v19.4s
@@ -105023,7 +106231,7 @@ TEXT ·inverseDCTSIMD(SB), NOSPLIT, $80-40
 	WORD $0x4e2148a4 // sqxtn2 v4.16b, v5.8h
 	WORD $0x0e214845 // sqxtn v5.8b, v2.8h
 	WORD $0x4e214845 // sqxtn2 v5.16b, v2.8h
-	MOVD $table30<>(SB), R22
+	MOVD $table31<>(SB), R22
 	FLDPQ 0(R22), (F2, F6)
 	WORD $0x6e221c82 // eor v2.16b, v4.16b, v2.16b
 	WORD $0x6e261ca4 // eor v4.16b, v5.16b, v6.16b
@@ -105099,7 +106307,7 @@ loop:
 	FMOVQ 0(R2), F2
 	WORD $0x2f08a443 // uxtl v3.8h, v2.8b
 	WORD $0x6f08a442 // uxtl2 v2.8h, v2.16b
-	MOVD $table31<>(SB), R19
+	MOVD $table32<>(SB), R19
 	FLDPQ 0(R19), (F4, F5)
 	WORD $0x4e649c21 // mul v1.8h, v1.8h, v4.8h
 	WORD $0x4e659c00 // mul v0.8h, v0.8h, v5.8h
@@ -105121,7 +106329,7 @@ loop:
 	WORD $0x4e659c05 // mul v5.8h, v0.8h, v5.8h
 	WORD $0x4e638484 // add v4.8h, v4.8h, v3.8h
 	WORD $0x4e6284a5 // add v5.8h, v5.8h, v2.8h
-	MOVD $table32<>(SB), R20
+	MOVD $table33<>(SB), R20
 	FLDPQ 0(R20), (F6, F7)
 	WORD $0x4e668484 // add v4.8h, v4.8h, v6.8h
 	WORD $0x4e6784a5 // add v5.8h, v5.8h, v7.8h
@@ -105132,7 +106340,7 @@ loop:
 	WORD $0x4e679c42 // mul v2.8h, v2.8h, v7.8h
 	WORD $0x4e618461 // add v1.8h, v3.8h, v1.8h
 	WORD $0x4e608440 // add v0.8h, v2.8h, v0.8h
-	MOVD $table33<>(SB), R21
+	MOVD $table34<>(SB), R21
 	FLDPQ 0(R21), (F2, F3)
 	WORD $0x4e628421 // add v1.8h, v1.8h, v2.8h
 	WORD $0x4e638400 // add v0.8h, v0.8h, v3.8h
@@ -105171,7 +106379,7 @@ loop:
 	WORD $0x2f08a463 // uxtl v3.8h, v3.8b
 	WORD $0x2f10a464 // uxtl v4.4s, v3.4h
 	WORD $0x6f10a463 // uxtl2 v3.4s, v3.8h
-	MOVD $table34<>(SB), R19
+	MOVD $table35<>(SB), R19
 	FLDPQ 0(R19), (F5, F6)
 	WORD $0x6ea58484 // sub v4.4s, v4.4s, v5.4s
 	WORD $0x6ea68463 // sub v3.4s, v3.4s, v6.4s
@@ -105182,11 +106390,11 @@ loop:
 	FLDPQ 0(R19), (F7, F8)
 	WORD $0x6ea784c6 // sub v6.4s, v6.4s, v7.4s
 	WORD $0x6ea884a5 // sub v5.4s, v5.4s, v8.4s
-	MOVD $table35<>(SB), R20
+	MOVD $table36<>(SB), R20
 	FLDPQ 0(R20), (F7, F8)
 	WORD $0x4ea79cc7 // mul v7.4s, v6.4s, v7.4s
 	WORD $0x4ea89ca8 // mul v8.4s, v5.4s, v8.4s
-	MOVD $table36<>(SB), R21
+	MOVD $table37<>(SB), R21
 	FLDPQ 0(R21), (F9, F10)
 	WORD $0x4ea984e7 // add v7.4s, v7.4s, v9.4s
 	WORD $0x4eaa8508 // add v8.4s, v8.4s, v10.4s
@@ -105194,11 +106402,11 @@ loop:
 	WORD $0x4f300508 // sshr v8.4s, v8.4s, #16
 	WORD $0x4ea78447 // add v7.4s, v2.4s, v7.4s
 	WORD $0x4ea88428 // add v8.4s, v1.4s, v8.4s
-	MOVD $table37<>(SB), R22
+	MOVD $table38<>(SB), R22
 	FLDPQ 0(R22), (F9, F10)
 	WORD $0x4ea99c89 // mul v9.4s, v4.4s, v9.4s
 	WORD $0x4eaa9c6a // mul v10.4s, v3.4s, v10.4s
-	MOVD $table38<>(SB), R23
+	MOVD $table39<>(SB), R23
 	FLDPQ 0(R23), (F11, F12)
 	WORD $0x4eab9cc6 // mul v6.4s, v6.4s, v11.4s
 	WORD $0x4eac9ca5 // mul v5.4s, v5.4s, v12.4s
@@ -105211,7 +106419,7 @@ loop:
 	WORD $0x4f3004a5 // sshr v5.4s, v5.4s, #16
 	WORD $0x4ea68446 // add v6.4s, v2.4s, v6.4s
 	WORD $0x4ea58425 // add v5.4s, v1.4s, v5.4s
-	MOVD $table39<>(SB), R24
+	MOVD $table40<>(SB), R24
 	FLDPQ 0(R24), (F9, F10)
 	WORD $0x4ea99c84 // mul v4.4s, v4.4s, v9.4s
 	WORD $0x4eaa9c63 // mul v3.4s, v3.4s, v10.4s

@@ -44,7 +44,7 @@ func winogradOutput2SIMD(k int, m []float32, step int, shift []float32, old []fl
 //go:noescape
 func depthwiseRunSIMD(rows int, cols int, c int, count int, x []float32, x0 int, xRow int, xStep int, w []float32, w0 int, wRow int, wCol int, y []float32, yStep int, accumulate bool)
 
-// depthwiseTileSIMD computes neighbouring tiles of 4 or 7 pixels of DepthwiseForwardThen, from some rows of a filter. The first tile's input begins at x0. Of its columns, the first are padding, and so are those from columns on.
+// depthwiseTileSIMD computes neighbouring tiles of 4, 5 or 7 pixels of DepthwiseForwardThen, from some rows of a filter. The first tile's input begins at x0. Of its columns, the first are padding, and so are those from columns on.
 //
 //go:noescape
 func depthwiseTileSIMD(tiles int, pixels int, size int, stride int, padding int, rows int, columns int, c int, x []float32, x0 int, xRow int, w []float32, shift []float32, y []float32, act uint8)
@@ -94,7 +94,7 @@ func winogradOutput2AVX512(k int, m []float32, step int, shift []float32, old []
 //go:noescape
 func depthwiseRunAVX512(rows int, cols int, c int, count int, x []float32, x0 int, xRow int, xStep int, w []float32, w0 int, wRow int, wCol int, y []float32, yStep int, accumulate bool)
 
-// depthwiseTileAVX512 computes neighbouring tiles of 4 or 7 pixels of DepthwiseForwardThen, from some rows of a filter. The first tile's input begins at x0. Of its columns, the first are padding, and so are those from columns on.
+// depthwiseTileAVX512 computes neighbouring tiles of 4, 5 or 7 pixels of DepthwiseForwardThen, from some rows of a filter. The first tile's input begins at x0. Of its columns, the first are padding, and so are those from columns on.
 //
 //go:noescape
 func depthwiseTileAVX512(tiles int, pixels int, size int, stride int, padding int, rows int, columns int, c int, x []float32, x0 int, xRow int, w []float32, shift []float32, y []float32, act uint8)
@@ -558,6 +558,11 @@ func combineRowsSIMD(out []float32, src []float32, stride int, weights []float32
 //
 //go:noescape
 func resampleRowSIMD(out []float32, src []uint8, first []int32, weights []int32, taps int)
+
+// halveRowsSIMD is halveRowsGeneric for three channels. It reads and writes one value behind each slice.
+//
+//go:noescape
+func halveRowsSIMD(out []float32, upper []float32, lower []float32)
 
 // inverseDCTSIMD is inverseDCTGeneric.
 //

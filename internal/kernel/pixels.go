@@ -1,5 +1,7 @@
 package kernel
 
+import "slices"
+
 // The functions here change the pixels of a view, [pixels, 3] with values from 0 to 1. Every implementation gives the same bits.
 
 // Brighten multiplies values by a factor of 0 or more, and cuts them at 1.
@@ -23,6 +25,16 @@ func CombineRows(out, src, weights []float32) {
 	checkLen("CombineRows", "weights", len(weights), 1)
 	checkLen("CombineRows", "src", len(src), len(weights)*len(out))
 	combineRows(out, src, len(out), weights)
+}
+
+// AppendHalved appends the means of the blocks of 2 x 2 pixels of some images, [n, size, size, channels], whose size is even.
+func AppendHalved(to, images []float32, size, channels int) []float32 {
+	to = slices.Grow(to, len(images)/4)
+	for row := size * channels; len(images) > 0; images = images[2*row:] {
+		to = to[:len(to)+row/2]
+		halveRows(to[len(to)-row/2:], images[:row], images[row:2*row], channels)
+	}
+	return to
 }
 
 // ResampleBits is how many binary digits the weights of ResampleRow have after the point, as in PIL.

@@ -86,3 +86,13 @@ func resampleRowGeneric(out []float32, src []uint8, first, weights []int32, taps
 		out, weights = out[3:], weights[taps:]
 	}
 }
+
+// halveRowsGeneric writes a row of AppendHalved.
+func halveRowsGeneric(out, upper, lower []float32, channels int) {
+	for pixel := 0; pixel < len(out); pixel += channels {
+		for c := range channels {
+			left := 2*pixel + c
+			out[pixel+c] = (upper[left] + upper[left+channels] + lower[left] + lower[left+channels]) / 4
+		}
+	}
+}

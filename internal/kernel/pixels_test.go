@@ -61,6 +61,22 @@ func TestResampleRow(t *testing.T) {
 	})
 }
 
+func TestAppendHalved(t *testing.T) {
+	if got, want := kernel.AppendHalved([]float32{9}, []float32{1, 10, 2, 20, 3, 30, 6, 60}, 2, 2), []float32{9, 3, 30}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+	sameEverywhere(t, "means", func(a *arena) (all []float32) {
+		r := random.New(random.PurposeTest, 3)
+		for _, size := range []int{2, 4, 18} {
+			for _, channels := range []int{1, 3} {
+				images := input[float32](a, 2*size*size*channels, func() float64 { return r.Uniform(-3, 3) })
+				all = append(all, kernel.AppendHalved(output[float32](a, len(images)/4)[:0], images, size, channels)...)
+			}
+		}
+		return all
+	})
+}
+
 // sameEverywhere holds that every implementation computes the same bits.
 func sameEverywhere[T number](t *testing.T, what string, compute func(a *arena) []T) {
 	t.Helper()

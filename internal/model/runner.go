@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"pupil/augment"
-	"pupil/internal/kernel/vector"
+	"pupil/internal/kernel"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
 )
@@ -107,7 +107,7 @@ func (r *Runner) Run(images []float32) (Outputs, error) {
 	var out Outputs
 	each := r.model.view.Len()
 	if c := r.model.Config; r.model.halves {
-		r.halved = vector.AppendHalved(r.halved[:0], images, c.Size, c.Channels)
+		r.halved = kernel.AppendHalved(r.halved[:0], images, c.Size, c.Channels)
 		images, each = r.halved, each/4
 	}
 	for i := 0; len(images) > 0; {

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"pupil/internal/kernel"
-	floats "pupil/internal/kernel/vector"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
@@ -135,7 +134,7 @@ func (l *lane) input(views []float32) []float32 {
 		return views
 	}
 	c := l.trainer.config.Student.Config()
-	l.halves = floats.AppendHalved(l.halves[:0], views, c.Size, c.Channels)
+	l.halves = kernel.AppendHalved(l.halves[:0], views, c.Size, c.Channels)
 	return l.halves
 }
 

@@ -17,7 +17,7 @@ type pixelTile struct {
 
 func depthwiseTile() {
 	begin("depthwiseTile", "(tiles, pixels, size, stride, padding, rows, columns, c int, x []float32, x0, xRow int, w, shift, y []float32, act uint8)",
-		"depthwiseTile"+set+" computes neighbouring tiles of 4 or 7 pixels of DepthwiseForwardThen, from some rows of a filter. The first tile's input "+
+		"depthwiseTile"+set+" computes neighbouring tiles of 4, 5 or 7 pixels of DepthwiseForwardThen, from some rows of a filter. The first tile's input "+
 			"begins at x0. Of its columns, the first are padding, and so are those from columns on.")
 	for _, t := range pixelTiles() {
 		for _, p := range []struct {
@@ -45,15 +45,18 @@ func depthwiseTile() {
 }
 
 func pixelTiles() (all []pixelTile) {
+	add := func(size, stride, pixels, padding int) {
+		all = append(all, pixelTile{labels(fmt.Sprintf("size%d_stride%d_pixels%d_padding%d", size, stride, pixels, padding)), pixels, size, stride, padding})
+	}
 	for _, size := range []int{3, 5} {
 		for _, stride := range []int{1, 2} {
 			for _, pixels := range []int{7, 4} {
-				for _, padding := range []int{0, size / 2} {
-					all = append(all, pixelTile{labels(fmt.Sprintf("size%d_stride%d_pixels%d_padding%d", size, stride, pixels, padding)), pixels, size, stride, padding})
-				}
+				add(size, stride, pixels, 0)
+				add(size, stride, pixels, size/2)
 			}
 		}
 	}
+	add(5, 1, 5, 2) // This is a whole row of a MobileNet's last maps, for inputs of 129 to 160 pixels.
 	return all
 }
 

@@ -21,6 +21,7 @@ func pixels() {
 	normalize()
 	combineRows()
 	resampleRow()
+	halveRows()
 }
 
 // eachValue emits a loop that changes v, eight values at a time.
@@ -254,6 +255,22 @@ func resampleRow() {
 		VDIVPS(eight(255), sum, sum)
 		VMOVQ(sum, at[0])
 		VPEXTRD(U8(2), sum, at[0].Offset(8))
+	})
+	end()
+}
+
+func halveRows() {
+	begin("halveRows", "(out, upper, lower []float32)", "halveRowsSIMD is halveRowsGeneric for three channels. It reads and writes one value behind each slice.")
+	quarter := XMM()
+	VMOVUPS(eight(0.25), quarter)
+	wholeOf("out", 3, []string{"out", "upper", "lower"}, []int{4, 8, 8}, func(at []Mem) {
+		sum := XMM()
+		VMOVUPS(at[1], sum)
+		for _, pixel := range []Mem{at[1].Offset(12), at[2], at[2].Offset(12)} {
+			VADDPS(pixel, sum, sum)
+		}
+		VMULPS(quarter, sum, sum)
+		VMOVUPS(sum, at[0])
 	})
 	end()
 }
