@@ -74,11 +74,11 @@ func (c *contest) saveQuick(ctx context.Context, to storage.Bucket, threshold fl
 // stages are the milliseconds of a quick student and of the student, for an image.
 type stages struct{ half, full float64 }
 
-// timeForms returns the stages in float32 and in int8. They are scaled so that the student has the time that the run reports for it.
+// timeForms returns the stages with the student in float32 and in int8. They are scaled so that the student has the time that the run reports for it.
 func (c *contest) timeForms(rounded *model.Model) (float, integer stages, err error) {
 	models := []*model.Model{c.measured, rounded}
-	for i := 0; i < 2 && c.quick != nil; i++ {
-		half, err := models[i].Halved()
+	if c.quick != nil {
+		half, err := c.measured.Halved()
 		if err != nil {
 			return float, integer, err
 		}
@@ -88,8 +88,8 @@ func (c *contest) timeForms(rounded *model.Model) (float, integer stages, err er
 	if err != nil {
 		return float, integer, err
 	}
-	times, scale := append(times, 0, 0), c.options.Student.Milliseconds/times[0]
-	return stages{scale * times[2], c.options.Student.Milliseconds}, stages{scale * times[3], scale * times[1]}, nil
+	times, scale := append(times, 0), c.options.Student.Milliseconds/times[0]
+	return stages{scale * times[2], c.options.Student.Milliseconds}, stages{scale * times[2], scale * times[1]}, nil
 }
 
 // offerForms adds the faster forms before the student.
@@ -111,9 +111,6 @@ func (c *contest) offerForms(ctx context.Context) error {
 	usual := c.plain
 	if c.quickens() {
 		usual = c.quick.measured
-		if inInt8, err = c.halve(ctx, rounded, inInt8); err != nil {
-			return err
-		}
 	}
 	c.scoreStudent()
 	offers := []wire.Offer{c.offerForm(job.BestInt8, usual, inInt8, integer)}

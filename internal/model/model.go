@@ -160,7 +160,7 @@ func NewModel(n *nn.Network, s *graph.State, c nn.ModelConfig) (*Model, error) {
 	}
 	m.frozen = sync.OnceValues(func() (*nn.Frozen, error) {
 		m.settled.Store(true)
-		return m.Network.FreezeAsTrained(m.State, m.Config, infer.FreezeConfig{Quantized: m.Quantized()})
+		return m.Network.FreezeAsTrained(m.State, m.Config, infer.FreezeConfig{Quantized: m.Quantized(), Rough: m.halves})
 	})
 	m.halved = sync.OnceValues(m.halve)
 	return m, nil

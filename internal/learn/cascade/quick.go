@@ -24,8 +24,8 @@ const (
 	// LeastQuickSize is the smallest input of a student that has a quick one. Below it, decoding an image takes about as long as the network.
 	LeastQuickSize = 160
 
-	// MostPassed is the largest share of the images that a quick student may pass on. It takes up to two fifths of the student's time, so it then saves a fifth.
-	MostPassed = 0.4
+	// MostPassed is the largest share of the images that a quick student may pass on. It takes up to three tenths of the student's time, so it then saves a fifth.
+	MostPassed = 0.5
 )
 
 // The shares of new images that may get another answer than the student's.

@@ -22,9 +22,12 @@ func CheckImages(images []float32, batch int, s graph.Shape) error {
 	return nil
 }
 
-// Geometry is that of an operation with a window, for some images.
+// Geometry is that of an operation with a window, for some images. A linear layer has one of 1 x 1.
 func Geometry(g *graph.Graph, o *graph.Op, images int) kernel.Conv {
 	in := g.Values[o.In[0]]
+	if o.Type == graph.Linear {
+		return kernel.Conv{N: images, H: in.H, W: in.W, C: in.C, K: g.Values[o.Out].C, R: 1, S: 1, Stride: 1}
+	}
 	return kernel.Conv{N: images, H: in.H, W: in.W, C: in.C, K: g.Values[o.Out].C, R: o.Size, S: cmp.Or(o.Columns, o.Size), Stride: o.Stride, Pad: o.Pad, PadEnd: o.PadEnd}
 }
 

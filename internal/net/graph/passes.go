@@ -160,6 +160,21 @@ const (
 	Int16
 )
 
+// Roughen gives int8 to the convolutions and linear layers that have many weights. The others stay in Float32: rounding their inputs would take as long
+// as it saves, and all later layers would amplify their errors.
+func (g *Graph) Roughen() *Graph {
+	const many = 1 << 13
+	return g.each(func(o *Op) {
+		switch {
+		case o.Type != Conv && o.Type != Linear || o.Weight.Len < many:
+		case o.Size > 1:
+			o.Format = Int8
+		default:
+			o.Format = Int8Nearest
+		}
+	})
+}
+
 // Quantize gives convolutions of 1 x 1 the format Int16, and larger ones Int8. Larger ones of the first stage stay in Float32, since all later layers
 // amplify their errors. With coarse all have Int8Nearest. Of a transformer the blocks get Int8.
 func (g *Graph) Quantize(coarse bool) *Graph {

@@ -42,6 +42,10 @@ type FreezeConfig struct {
 	// Int8 rounds all dense convolutions but the first to the nearest int8, which can change features by a quarter of their size. It is for jobs
 	// that began with it. Quantized takes precedence.
 	Int8 bool
+
+	// Rough computes the larger layers in int8 (graph.Graph.Roughen), with the same bits on all CPUs. It is for a network whose answers are only estimates,
+	// and takes precedence over both.
+	Rough bool
 }
 
 // Check returns an error if inference lacks an operation of a graph.
@@ -50,7 +54,9 @@ func Check(g *graph.Graph) error { return operations.Check(g, "be used for infer
 // Plan is a network without weights, which only says how much memory it would take.
 func Plan(g *graph.Graph, c FreezeConfig) *Frozen {
 	narrow := func(o graph.Op) bool { return backend.Geometry(g, &o, 1).Narrow(o.Weight.Shape[1]) }
-	if g = g.Ungroup(narrow); c.Quantized || c.Int8 {
+	if g = g.Ungroup(narrow); c.Rough {
+		g = g.Roughen()
+	} else if c.Quantized || c.Int8 {
 		g = g.Quantize(!c.Quantized)
 	}
 	return &Frozen{net: g, config: c}
@@ -92,10 +98,10 @@ func (f *Frozen) pack(o *graph.Op) packed {
 	switch g, w := backend.Geometry(f.net, o, 1), o.Weight.Data; {
 	case o.Type == graph.Grouped:
 		return packed{groups: kernel.PackGroups(g, o.Weight.Shape[1], w)}
-	case o.Type == graph.Linear:
-		return packed{packed: kernel.Pack(g.C, g.K, w, g.K)}
 	case f.format(o) != 0:
 		return packed{quantized: kernel.Quantize(g, w, f.format(o), f.net.Signed(o.In[0]))}
+	case o.Type == graph.Linear:
+		return packed{packed: kernel.Pack(g.C, g.K, w, g.K)}
 	case f.winograd(o):
 		return packed{packed: kernel.PackWinograd(g, w)}
 	default:

@@ -41,9 +41,13 @@ var operations = graph.Table[operation]{
 		}
 	}},
 	graph.Linear: {nil, func(p *program, o *graph.Op, y *backend.Memory) run {
-		x, w, e := p.net.Values[o.In[0]], p.weights[o.Weight], epilogue(o)
+		g, w, e := p.geometry(o), p.weights[o.Weight], epilogue(o)
 		return func(in [][]float32) error {
-			kernel.GemmPacked(p.batch*x.H*x.W, in[0], x.C, w.packed, e, y.Data, o.Bias.Len, p.ws)
+			if w.quantized != nil {
+				kernel.ConvForwardQuantized(g, in[0], w.quantized, e, y.Data, p.ws)
+			} else {
+				kernel.GemmPacked(g.N*g.H*g.W, in[0], g.C, w.packed, e, y.Data, g.K, p.ws)
+			}
 			return nil
 		}
 	}},
