@@ -16,12 +16,14 @@ import (
 	"pupil/internal/zoo/weights"
 )
 
-// Cascade is a student that passes the images which it is unsure of on to its teacher. Its file is ONNX in float32, plain or adapted to the target
-// onnxruntime. The file takes each image twice, as images and as teacher_images, each like the file of that network alone. It gives probabilities
-// [N, classes], and answered_by, int64 [N], which is 0 for the student and 1 for the teacher.
+// Cascade is a student with a Quick student that answers the easy images first, a Teacher that answers the hard ones, or both. Its file is ONNX in float32,
+// plain or adapted to the target onnxruntime. The file takes images, and for a teacher teacher_images too, each like the file of that network alone. It gives
+// probabilities [N, classes], and answered_by, int64 [N], which counts the stages from 0.
 type Cascade struct {
-	Student, Teacher Member
-	Threshold        float64 // an image goes to the teacher if the student's two largest logits are closer than this, before any temperature
+	Quick     *Quick
+	Student   Member
+	Teacher   *Member
+	Threshold float64 // An image goes to the teacher if the student's two largest logits are closer than this, before any temperature.
 }
 
 // Member is one of a Cascade's networks. Its Config must have a classifier, and no Detector.
@@ -32,22 +34,27 @@ type Member struct {
 }
 
 // ONNX is the cascade's file.
-func (c Cascade) ONNX() ([]byte, error) {
-	own := &c.Student.Config
-	student, err := c.Student.bind(own.form)
-	if err != nil {
+func (c Cascade) ONNX() (_ []byte, err error) {
+	own, stages := &c.Student.Config, onnx.Cascade{Threshold: c.Threshold}
+	if own.Own && own.Confidence != nil { // The file's logits are divided by the temperature.
+		stages.Threshold /= cmp.Or(own.Confidence.Temperature, 1)
+	}
+	if stages.Student, err = c.Student.bind(own.form); err != nil {
 		return nil, fmt.Errorf("the cascade's student: %w", err)
 	}
-	teacher, err := c.Teacher.bind(own.form)
-	if err != nil {
-		return nil, fmt.Errorf("the cascade's teacher: %w", err)
+	if c.Teacher != nil {
+		stages.Teacher = new(onnx.Member)
+		if *stages.Teacher, err = c.Teacher.bind(own.form); err != nil {
+			return nil, fmt.Errorf("the cascade's teacher: %w", err)
+		}
 	}
-	threshold := c.Threshold
-	if own.Own && own.Confidence != nil { // the file's logits are divided by the temperature
-		threshold /= cmp.Or(own.Confidence.Temperature, 1)
+	if c.Quick != nil {
+		if stages.Quick, err = c.Quick.bind(c.Student); err != nil {
+			return nil, fmt.Errorf("the quick student: %w", err)
+		}
+		stages.Quick.Threshold += stages.Threshold // It must also be sure that the teacher is not needed.
 	}
-	return onnx.WriteCascade(onnx.Cascade{Student: student, Teacher: teacher, Threshold: threshold},
-		onnx.Options{Pixels: own.form.pixels, Bytes: own.form.bytes, Version: own.Version, Metadata: c.metadata()})
+	return onnx.WriteCascade(stages, onnx.Options{Pixels: own.form.pixels, Bytes: own.form.bytes, Version: own.Version, Metadata: c.metadata()})
 }
 
 // bind readies a member for a file of a form.
@@ -68,32 +75,35 @@ func (m Member) bind(f form) (onnx.Member, error) {
 	return onnx.Member{Net: g, Readout: m.Config.readout(g)}, nil
 }
 
-// metadata are the student's, with the teacher's preparation of images as teacher.image.*.
+// metadata are the student's, with the threshold of the last stage, and a teacher's preparation of images as teacher.image.*.
 func (c Cascade) metadata() map[string]string {
 	m := c.Student.Config.metadata()
 	delete(m, weights.StandInMetadata) // the file gives no features
-	for key, value := range c.Teacher.Config.metadata() {
-		if strings.HasPrefix(key, "image.") {
-			m["teacher."+key] = value
-		}
+	stages, rule := []string{cascade.Student}, map[string]any{}
+	if c.Quick != nil {
+		stages, rule["threshold"] = []string{cascade.Quick, cascade.Student}, c.Quick.Threshold
 	}
-	m[encode.AnsweredBy] = asJSON([]string{cascade.Student, cascade.Teacher})
-	m[encode.CascadeKey] = asJSON(map[string]any{"teacher": c.Teacher.Config.Student, "threshold": c.Threshold})
+	if c.Teacher != nil {
+		for key, value := range c.Teacher.Config.metadata() {
+			if strings.HasPrefix(key, "image.") {
+				m["teacher."+key] = value
+			}
+		}
+		stages, rule["teacher"], rule["threshold"] = append(stages, cascade.Teacher), c.Teacher.Config.Student, c.Threshold
+	}
+	m[encode.AnsweredBy], m[encode.CascadeKey] = asJSON(stages), asJSON(rule)
 	return m
 }
 
 // Usage is a few lines of Python that run the cascade's file on image.jpg, in the file's folder.
 func (c Cascade) Usage(file string) string {
-	return stagedUsage(file, &c.Student.Config, &c.Teacher.Config)
-}
-
-// stagedUsage is the Usage of a file with two stages. It prepares the image once more for a teacher, unless that is nil.
-func stagedUsage(file string, own, teacher *Config) string {
+	own := &c.Student.Config
 	names := func(key string) string {
 		return fmt.Sprintf("json.loads(net.get_modelmeta().custom_metadata_map[%q])", key)
 	}
 	prepare, feed := lines(own.readImage(), encode.Images+" = "+own.input()), fmt.Sprintf("%[1]q: %[1]s", encode.Images)
-	if teacher != nil {
+	if c.Teacher != nil {
+		teacher := &c.Teacher.Config
 		prepare = lines(prepare, strings.TrimPrefix(teacher.readImage(), importPillow+"\n"), encode.TeacherImages+" = "+teacher.input())
 		feed += fmt.Sprintf(", %[1]q: %[1]s", encode.TeacherImages)
 	}

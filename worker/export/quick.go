@@ -2,52 +2,32 @@ package export
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
-	"pupil/internal/learn/cascade"
 	"pupil/internal/learn/confidence"
-	"pupil/internal/net/encode"
 	"pupil/internal/net/novelty"
 	"pupil/internal/net/onnx"
-	"pupil/internal/zoo/weights"
 )
 
-// Quick is a student whose quick student answers the easy images first. Its file is like that of a Cascade, but takes the images once, as the student's own
-// file does. answered_by is 0 for the quick student and 1 for the student.
+// Quick is the first stage of a Cascade. Its fields are as in model.Quick.
 type Quick struct {
-	Student Member
-
-	// These are as in model.Quick.
 	Weights, Bias []float32
 	Detector      *novelty.Detector
 	Threshold     float64
 }
 
-// ONNX is the file of both stages.
-func (q Quick) ONNX() ([]byte, error) {
-	own, half := &q.Student.Config, q.Student
-	student, err := q.Student.bind(own.form)
-	if err == nil {
-		half.Network, half.Config.Model, err = own.Model.Resized(half.Network, own.Model.Size/2)
-	}
-	if err != nil {
+// bind readies a student's quick one for a file, whose logits are divided by the temperature.
+func (q *Quick) bind(student Member) (first *onnx.Quick, err error) {
+	own, half := &student.Config, student
+	if half.Network, half.Config.Model, err = own.Model.Resized(half.Network, own.Model.Size/2); err != nil {
 		return nil, err
 	}
-	both := onnx.Quick{Student: student, Weights: slices.Clone(q.Weights), Bias: slices.Clone(q.Bias), Detector: q.Detector, Threshold: q.Threshold}
-	if both.Half, err = half.bind(own.form); err != nil {
-		return nil, fmt.Errorf("the quick student: %w", err)
+	first = &onnx.Quick{Weights: slices.Clone(q.Weights), Bias: slices.Clone(q.Bias), Detector: q.Detector, Threshold: q.Threshold}
+	if r := own.Confidence; r != nil {
+		confidence.Divide(first.Weights, r)
+		confidence.Divide(first.Bias, r)
+		first.Threshold /= cmp.Or(r.Temperature, 1)
 	}
-	if r := own.Confidence; r != nil { // The file's logits are divided by the temperature.
-		confidence.Divide(both.Weights, r)
-		confidence.Divide(both.Bias, r)
-		both.Threshold /= cmp.Or(r.Temperature, 1)
-	}
-	m := own.metadata()
-	delete(m, weights.StandInMetadata) // The file gives no features.
-	m[encode.AnsweredBy], m[encode.CascadeKey] = asJSON([]string{cascade.Quick, cascade.Student}), asJSON(map[string]any{"threshold": q.Threshold})
-	return onnx.WriteQuick(both, onnx.Options{Pixels: own.form.pixels, Bytes: own.form.bytes, Version: own.Version, Metadata: m})
+	first.Half, err = half.bind(own.form)
+	return first, err
 }
-
-// Usage is a few lines of Python that run the file on image.jpg, in the file's folder.
-func (q Quick) Usage(file string) string { return stagedUsage(file, &q.Student.Config, nil) }

@@ -74,7 +74,7 @@ func TestCascadeInONNXRuntime(t *testing.T) {
 		var got stagedAnswers
 		inSamples(t, runCascade, map[string]any{"Folder": folder, "Usage": file.Usage, "Images": images}, &got)
 		lines := slices.Collect(strings.Lines(worker(t, slices.Concat([]string{"classify", best, "--json", "--top", "10"}, c.share, images)...)))
-		unsure := got.compare(t, lines, file.Classes, cascade.Student, cascade.Teacher)
+		unsure := got.compare(t, lines, file.Classes, cascade.Student, cascade.Teacher)[1]
 		if unsure < c.least || unsure > c.most {
 			t.Errorf("%+v: %d images went to the teacher", c, unsure)
 		}
@@ -94,33 +94,38 @@ for image in task["Images"]:
     shutil.copy(image, "image.jpg")
     runs.append({"print": lambda *_: None})
     exec(task["Usage"], runs[-1])
-probabilities, by = runs[0]["net"].run(["probabilities", "answered_by"], {"images": np.concatenate([run["images"] for run in runs])})
+net = runs[0]["net"]
+probabilities, by = net.run(["probabilities", "answered_by"], {i.name: np.concatenate([run[i.name] for run in runs]) for i in net.get_inputs()})
 print(json.dumps({
     "Probabilities": [run["probabilities"].tolist() for run in runs] + probabilities.tolist(),
     "By": [int(run["answered_by"]) for run in runs] + by.tolist(),
 }))
 `
 
-// TestQuickStudentInONNXRuntime is TestCascadeInONNXRuntime for a quick student, which passes on novel images too.
+// TestQuickStudentInONNXRuntime is TestCascadeInONNXRuntime for a quick student, which passes on novel images too. It comes before a student, and before a cascade.
 func TestQuickStudentInONNXRuntime(t *testing.T) {
 	t.Parallel()
-	home := filepath.Join(clothes(t, 4), "few", "train")
-	run := testcascade.Quicken(t, testcascade.Run(t, filepath.Join(testcluster.Root(), "deploy", "examples", "fashion-teacher")), 1, home)
-	m, err := inference.Open(t.Context(), run)
+	own, home := filepath.Join(testcluster.Root(), "deploy", "examples", "fashion-teacher"), filepath.Join(clothes(t, 4), "few", "train")
+	run, best := testcascade.Quicken(t, testcascade.Run(t, own), 1, home), testcascade.Quicken(t, testcascade.Write(t, own, 1.5), 1, home)
+	m, err := inference.Open(t.Context(), own)
 	if err != nil {
 		t.Fatal(err)
 	}
-	testfile.Write(t, filepath.Join(run, "student", model.ConfidenceFile), fmt.Appendf(nil, `{"version": 1, "student": %q, "temperature": 2.5}`, m.Digest))
+	for _, student := range []string{filepath.Join(run, "student"), best} {
+		testfile.Write(t, filepath.Join(student, model.ConfidenceFile), fmt.Appendf(nil, `{"version": 1, "student": %q, "temperature": 2.5}`, m.Digest))
+	}
 	images, _ := filepath.Glob(filepath.Join(clothes(t, 6), "few", "train", "*", "*"))
-	lines := slices.Collect(strings.Lines(worker(t, slices.Concat([]string{"classify", run, "--json", "--top", "10"}, images)...)))
-	for _, target := range []string{"", "onnxruntime"} {
-		folder := t.TempDir()
-		var file exporter.Summary
-		testfile.JSON(t, []byte(worker(t, "export", run, "--quick", "--json", "--for", target, "--out", filepath.Join(folder, "quick.onnx"))), &file)
-		var got stagedAnswers
-		inSamples(t, runQuick, map[string]any{"Folder": folder, "Usage": file.Usage, "Images": images}, &got)
-		if passed := got.compare(t, lines, file.Classes, cascade.Quick, cascade.Student); passed < 5 || passed > len(images)-5 {
-			t.Errorf("%q: %d of %d images went to the student", target, passed, len(images))
+	for from, stages := range map[string][]string{run: {cascade.Quick, cascade.Student}, best: {cascade.Quick, cascade.Student, cascade.Teacher}} {
+		lines := slices.Collect(strings.Lines(worker(t, slices.Concat([]string{"classify", from, "--json", "--top", "10"}, images)...)))
+		for _, target := range []string{"", "onnxruntime"} {
+			folder := t.TempDir()
+			var file exporter.Summary
+			testfile.JSON(t, []byte(worker(t, "export", from, "--quick", "--json", "--for", target, "--out", filepath.Join(folder, "quick.onnx"))), &file)
+			var got stagedAnswers
+			inSamples(t, runQuick, map[string]any{"Folder": folder, "Usage": file.Usage, "Images": images}, &got)
+			if answered := got.compare(t, lines, file.Classes, stages...); slices.Min(answered) < 3 {
+				t.Errorf("%q: %v have answered %v images", target, stages, answered)
+			}
 		}
 	}
 }
@@ -131,26 +136,35 @@ type stagedAnswers struct {
 	By, Computed  []int
 }
 
-// compare checks them against the lines of classify, and returns how many images the second stage has answered.
-func (got stagedAnswers) compare(t *testing.T, lines, names []string, stages ...string) (passed int) {
+// compare checks them against the lines of classify, and returns how many images each stage has answered. Only the file has the quick student in float32,
+// so that stage's probabilities differ a little, and it may decide otherwise for a few images.
+func (got stagedAnswers) compare(t *testing.T, lines, names []string, stages ...string) (answered []int) {
 	t.Helper()
 	if len(got.By) != 2*len(lines) {
 		t.Fatalf("%d answers for %d images", len(got.By), len(lines))
 	}
+	answered, otherwise := make([]int, len(stages)), 0
 	for i, by := range got.By {
 		var want classes.Prediction
 		testfile.JSON(t, []byte(lines[i%len(lines)]), &want)
-		if stages[by] != want.AnsweredBy || len(want.Classes) != len(names) {
+		tolerance := 1e-4
+		switch quick := stages[by] == cascade.Quick || want.AnsweredBy == cascade.Quick; {
+		case quick && stages[by] != want.AnsweredBy && otherwise < len(got.By)/20:
+			otherwise++
+			continue
+		case stages[by] != want.AnsweredBy || len(want.Classes) != len(names):
 			t.Fatalf("answer %d is the %s's, want %+v", i, stages[by], want)
+		case quick:
+			tolerance = 0.01
 		}
 		for _, guess := range want.Classes {
-			if p := got.Probabilities[i][slices.Index(names, guess.Class)]; !(math.Abs(p-guess.Probability) < 1e-4) {
+			if p := got.Probabilities[i][slices.Index(names, guess.Class)]; !(math.Abs(p-guess.Probability) < tolerance) {
 				t.Errorf("answer %d has %v, want %+v", i, p, guess)
 			}
 		}
 		if i < len(lines) {
-			passed += by
+			answered[by]++
 		}
 	}
-	return passed
+	return answered
 }

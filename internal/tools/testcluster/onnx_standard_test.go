@@ -67,6 +67,7 @@ func TestONNXFilesFollowTheStandard(t *testing.T) {
 	}
 	export("cascade", testcascade.Write(t, folder, 1), "", "--fold=false", "--for onnxruntime")
 	export("quick", testcascade.Quicken(t, testcascade.Run(t, folder), 1, ""), "--quick", "--quick --fold=false", "--quick --for onnxruntime")
+	export("three-stages", testcascade.Quicken(t, testcascade.Write(t, folder, 1), 1, ""), "--quick", "--quick --for onnxruntime")
 	detecting(t, m)
 	export("plain8", folder, "--head none", "--novelty output", opencv+" --head none --fold=false", opencv+" --novelty output", opencv+" --novelty class",
 		half+" --novelty output", int8+" --novelty class", "--for photoprism --novelty class", "--for photoprism --precision int8")

@@ -55,65 +55,61 @@ func (e *Exporter) checkCascade() error {
 		"or export the cascade as ONNX in float32, plain or --for onnxruntime", what)
 }
 
-// cascadeFiles returns the files of the cascade whose student has a Config, and completes their summary.
-func (e *Exporter) cascadeFiles(ctx context.Context, key string, c export.Config, s *Summary) ([]export.File, error) {
-	own, rule := e.cascade.Model, e.cascade.Classifier.Cascade()
-	teacher := rule.Teacher.Model
-	theirs := export.Config{Model: teacher.Config, Student: teacher.Digest, Fold: c.Fold, Head: headOf(rule.Teacher.Classifier)}
-	if c.Detector = nil; e.target != nil {
-		theirs = e.target.Adapt(theirs)
-	}
-	both := export.Cascade{
-		Student:   export.Member{Network: own.Network, State: own.State, Config: c},
-		Teacher:   export.Member{Network: teacher.Network, State: teacher.State, Config: theirs},
-		Threshold: rule.Threshold,
-	}
-	s.describe(e.task, c)
-	s.Features, s.Usage, s.Cascade = 0, both.Usage(key), &CascadeSummary{Teacher: teacher.Digest, Threshold: rule.Threshold, Share: rule.Share()}
-	if teacher.Config.Int8 {
-		e.console.Note("the file has the teacher in float32, so it is larger than the cascade's folder, and a close call may go the other way than in predict")
-	}
-	return e.stagedFiles(ctx, key, c, s, both.ONNX)
-}
-
-// quickFiles is cascadeFiles for a student with its quick student.
-func (e *Exporter) quickFiles(ctx context.Context, key string, c export.Config, s *Summary) ([]export.File, error) {
+// checkQuick refuses --quick for a model or a file that cannot have a quick student.
+func (e *Exporter) checkQuick(c export.Config) error {
 	switch what := e.singleStaged(); {
-	case e.cascade != nil && e.cascade.Classifier.Cascade() != nil:
-		return nil, usage.Errorf("--quick: the file of a cascade has only its student and its teacher; leave the flag out")
 	case !c.Own:
-		return nil, usage.Errorf("--quick works only with the student's own classifier; leave it out, or use --head %s", inference.OwnHead)
-	case e.cascade == nil && c.Confidence != nil && len(c.Confidence.MinRecall) > 0:
-		return nil, usage.Errorf("--quick: with --min-recall, the student answers alone; leave the flag out")
-	case e.cascade == nil:
-		return nil, usage.Errorf("--quick: this model has no quick student; give its run's folder, after pupil eval RUN --best=quick if the run has none")
+		return usage.Errorf("--quick works only with the student's own classifier; leave it out, or use --head %s", inference.OwnHead)
+	case !e.hasQuick && c.Confidence != nil && len(c.Confidence.MinRecall) > 0:
+		return usage.Errorf("--quick: with --min-recall, the student answers alone; leave the flag out")
+	case !e.hasQuick && e.cascade != nil:
+		return usage.Errorf("--quick: this cascade has no quick student; leave the flag out")
+	case !e.hasQuick:
+		return usage.Errorf("--quick: this model has no quick student; give its run's folder, after pupil eval RUN --best=quick if the run has none")
 	case what != "":
-		return nil, usage.Errorf("--quick does not work with %s; it takes ONNX in float32, plain or --for onnxruntime", what)
+		return usage.Errorf("--quick does not work with %s; it takes ONNX in float32, plain or --for onnxruntime", what)
 	}
-	own, first := e.cascade.Model, e.cascade.Classifier.Quick()
-	c.Detector = nil
-	both := export.Quick{
-		Student: export.Member{Network: own.Network, State: own.State, Config: c},
-		Weights: first.Weights, Bias: first.Bias, Detector: first.Detector, Threshold: first.Threshold,
-	}
-	s.describe(e.task, c)
-	s.Features, s.Usage, s.Quick = 0, both.Usage(key), &QuickSummary{Share: first.Share}
-	return e.stagedFiles(ctx, key, c, s, both.ONNX)
+	return nil
 }
 
-// stagedFiles measures and encodes a file with two stages.
-func (e *Exporter) stagedFiles(ctx context.Context, key string, c export.Config, s *Summary, encode func() ([]byte, error)) ([]export.File, error) {
-	if len(e.Images) > 0 { // the run's held-out images have set the threshold, and a refit may have learned them
+// cascadeFiles returns the files of a model with several stages, whose student has a Config, and completes their summary.
+func (e *Exporter) cascadeFiles(ctx context.Context, key string, c export.Config, s *Summary) ([]export.File, error) {
+	c.Detector = nil
+	s.describe(e.task, c)
+	own := e.cascade.Model
+	stages := export.Cascade{Student: export.Member{Network: own.Network, State: own.State, Config: c}}
+	if q := e.cascade.Classifier.Quick(); q != nil {
+		stages.Quick, s.Quick = &export.Quick{Weights: q.Weights, Bias: q.Bias, Detector: q.Detector, Threshold: q.Threshold}, &QuickSummary{Share: q.Share}
+	}
+	if rule := e.cascade.Classifier.Cascade(); rule != nil {
+		stages.Teacher, stages.Threshold = e.member(rule.Teacher, c.Fold), rule.Threshold
+		s.Cascade = &CascadeSummary{Teacher: rule.Teacher.Model.Digest, Threshold: rule.Threshold, Share: rule.Share()}
+	}
+	s.Features, s.Usage = 0, stages.Usage(key)
+	if len(e.Images) > 0 { // The run's held-out images have set the thresholds, and a refit may have learned them.
 		if err := e.measureCascade(ctx, c.Classes(), s); err != nil {
 			return nil, err
 		}
 	}
-	data, err := encode()
+	data, err := stages.ONNX()
 	files := []export.File{{Name: key, Data: data}}
 	if t := e.target; t != nil {
 		files = append(files, export.File{Name: t.LabelsOf(key), Data: t.Names(c.Classes())})
 	}
 	return files, err
+}
+
+// member returns a cascade's teacher as its file has it.
+func (e *Exporter) member(teacher *model.Predictor, fold bool) *export.Member {
+	m := teacher.Model
+	c := export.Config{Model: m.Config, Student: m.Digest, Fold: fold, Head: headOf(teacher.Classifier)}
+	if e.target != nil {
+		c = e.target.Adapt(c)
+	}
+	if m.Config.Int8 {
+		e.console.Note("the file has the teacher in float32, so it is larger than the cascade's folder, and a close call may go the other way than in predict")
+	}
+	return &export.Member{Network: m.Network, State: m.State, Config: c}
 }
 
 // measureCascade scores a sample of the Images as predict answers them, which the file does too. Their labels may be the classes' new names.
@@ -161,7 +157,8 @@ func (e *Exporter) measureCascade(ctx context.Context, renamed []string, s *Summ
 	inference.Unmeasured(scoring.Unknown).Print(meter.Notice, s.Measured, inference.UnknownClass)
 	if scoring.Answered > 0 && s.Quick != nil {
 		s.Quick.Images, s.Quick.Share = scoring.Answered, 1-float64(scoring.ByQuick)/float64(scoring.Answered)
-	} else if scoring.Answered > 0 {
+	}
+	if scoring.Answered > 0 && s.Cascade != nil {
 		s.Cascade.Images, s.Cascade.Share = scoring.Answered, float64(scoring.ByTeacher)/float64(scoring.Answered)
 	}
 	return nil
@@ -181,7 +178,7 @@ func (q *QuickSummary) text() string {
 	if q == nil {
 		return ""
 	}
-	return fmt.Sprintf("the student answers %s, and runs only for those", shareOf(q.Share, q.Images))
+	return fmt.Sprintf("the quick student passes on %s, and the student runs only for those", shareOf(q.Share, q.Images))
 }
 
 // shareOf describes a share of so many images or, with 0, of the held-out ones.

@@ -146,11 +146,12 @@ func (e *Exporter) addClassifier(ctx context.Context, m *model.Model, c *export.
 	found := p.Classifier
 	e.task, c.Detector, c.Calibration, c.Confidence, c.Own = found.Task(), found.Detector, found.Calibration(), found.Confidence, found.Own()
 	c.Head, e.head, e.hasQuick = headOf(found), found.Head, found.Quick() != nil
-	if found.Cascade() != nil {
-		e.cascade = p.WithQuick(nil)
-		return e.checkCascade()
-	} else if e.Quick && e.hasQuick {
+	if e.Quick && e.hasQuick {
 		e.cascade = p
+	}
+	if found.Cascade() != nil {
+		e.cascade = cmp.Or(e.cascade, p.WithQuick(nil))
+		return e.checkCascade()
 	}
 	c.Threshold, err = p.StoredThreshold(ctx)
 	return err

@@ -181,15 +181,16 @@ func (e *Exporter) Export(ctx context.Context, m *model.Model) (*Summary, error)
 	if s.Classifier, err = e.renameClasses(&c); err != nil {
 		return nil, err
 	}
+	if e.Quick {
+		if err := e.checkQuick(c); err != nil {
+			return nil, err
+		}
+	}
 	var files []export.File
-	switch {
-	case e.Quick:
-		files, err = e.quickFiles(ctx, key, c, s)
-	case e.cascade != nil:
+	if s.unusedQuick = e.hasQuick && !e.Quick && e.singleStaged() == ""; e.cascade != nil {
 		files, err = e.cascadeFiles(ctx, key, c, s)
-	default:
+	} else {
 		files, err = e.studentFiles(ctx, key, m, &c, trained, s)
-		s.unusedQuick = e.hasQuick && e.singleStaged() == ""
 	}
 	if err != nil {
 		return nil, err

@@ -142,9 +142,9 @@ func (s *Summary) Print(w io.Writer) {
 	}
 	say(true, "%s: %.2f MB, %s", s.File, float64(s.Bytes)/1e6, gives)
 	s.Quality.print(w)
-	say(s.Cascade != nil, "%s", s.Cascade.text())
 	say(s.Quick != nil, "%s", s.Quick.text())
-	say(s.unusedQuick, "this is the student alone; --quick adds its quick student, for ONNX Runtime")
+	say(s.Cascade != nil, "%s", s.Cascade.text())
+	say(s.unusedQuick, "every image goes through the student; --quick adds its quick student, for ONNX Runtime")
 	say(s.Side > 0 && s.Reduced != nil, "the precisions were compared on images resized to %d x %d pixels", s.Width, s.Height)
 	say(s.Side > 0, "it takes whole images in their own proportions, resized to %d pixels on the shorter side", s.Side)
 	shapes := "another --shape, or any"
