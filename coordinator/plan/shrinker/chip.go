@@ -186,7 +186,11 @@ func (f *fitting) cut(ctx context.Context, sides []int, d *dataset.Dataset, prog
 	if err := f.folded.Resize(surveyed); err != nil {
 		return nil, 0, err
 	}
-	if err := f.measure(ctx, d, shrink.Config{Backbone: true, Progress: progress}); err != nil {
+	images, labels, err := sampleByTask(ctx, f.folded, d)
+	if err != nil {
+		return nil, 0, err
+	}
+	if f.survey, err = shrink.Measure(ctx, f.bound(), images, shrink.Config{Backbone: true, Labels: labels, Progress: progress}); err != nil {
 		return nil, 0, err
 	}
 	var best shrink.Allotment

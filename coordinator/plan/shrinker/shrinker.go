@@ -72,19 +72,14 @@ func (n *Network) Notes() []string { return n.folded.Notes }
 // Measure finds out what the network can spare on a sample of a dataset. It returns the least share of the multiply-adds that a cut can keep. Save reports
 // to the same progress function.
 func (n *Network) Measure(ctx context.Context, d *dataset.Dataset, progress func(done, total int)) (least float64, err error) {
-	if err := n.measure(ctx, d, shrink.Config{Progress: progress}); err != nil {
+	images, _, err := sample(ctx, n.folded, d, subset.All(d.Count()))
+	if err != nil {
+		return 0, err
+	}
+	if n.survey, err = shrink.Measure(ctx, n.bound(), images, shrink.Config{Progress: progress}); err != nil {
 		return 0, err
 	}
 	return n.survey.Least(), nil
-}
-
-func (n *Network) measure(ctx context.Context, d *dataset.Dataset, c shrink.Config) error {
-	images, _, err := sample(ctx, n.folded, d, subset.All(d.Count()))
-	if err != nil {
-		return fmt.Errorf("read a sample of the images: %w", err)
-	}
-	n.survey, err = shrink.Measure(ctx, n.bound(), images, c)
-	return err
 }
 
 func (n *Network) bound() *graph.Graph {
@@ -110,6 +105,19 @@ func (n *Network) Limit(megabytes float64) error {
 	return err
 }
 
+// sampleByTask is sample for a network that need not keep all its features. It returns labels only if enough of the images have classes.
+func sampleByTask(ctx context.Context, network *trained.Model, d *dataset.Dataset) (images []float32, labels []int, err error) {
+	classes, err := d.Labels(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	if labelled := subset.Where(len(classes), func(i int) bool { return classes[i] >= 0 }); len(labelled) >= shrink.Images && len(d.Manifest().Classes) > 1 {
+		return sample(ctx, network, d, labelled)
+	}
+	images, _, err = sample(ctx, network, d, subset.All(d.Count()))
+	return images, nil, err
+}
+
 // sample returns a network's inputs [images, size, size, channels] for an even sample of some images of a dataset, and their labels.
 func sample(ctx context.Context, network *trained.Model, d *dataset.Dataset, numbers []int) (images []float32, labels []int, err error) {
 	m, err := model.NewModel(network.Network, network.State, network.Config)
@@ -121,14 +129,14 @@ func sample(ctx context.Context, network *trained.Model, d *dataset.Dataset, num
 	for i := range count {
 		image, data, err := d.Sample(ctx, numbers[i*len(numbers)/count])
 		if err != nil {
-			return nil, nil, err
+			return nil, nil, fmt.Errorf("read a sample of the images: %w", err)
 		}
 		if m.Decode(view, data, augment.Key{}) == nil {
 			images, labels = append(images, view...), append(labels, image.Label)
 		}
 	}
 	if len(images) == 0 {
-		return nil, nil, errors.New("none can be decoded")
+		return nil, nil, errors.New("none of the sampled images can be decoded")
 	}
 	return images, labels, nil
 }

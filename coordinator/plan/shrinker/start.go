@@ -2,13 +2,11 @@ package shrinker
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"math"
 	"slices"
 
 	"pupil/coordinator/plan/shrink"
-	"pupil/internal/base/subset"
 	"pupil/internal/data/dataset"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
@@ -43,20 +41,9 @@ func SurveyStart(ctx context.Context, address string, d *dataset.Dataset, progre
 	delete(s.whole.Outputs, graph.Logits)
 	delete(s.whole.Outputs, graph.Projection)
 	s.whole = s.whole.Prune(s.whole.Value(graph.Pooled))
-	classes, err := d.Labels(ctx)
+	images, labels, err := sampleByTask(ctx, &small, d)
 	if err != nil {
 		return nil, err
-	}
-	numbers := subset.Where(len(classes), func(i int) bool { return classes[i] >= 0 })
-	byTask := len(numbers) >= shrink.Images && len(d.Manifest().Classes) > 1
-	if !byTask {
-		numbers = subset.All(d.Count())
-	}
-	images, labels, err := sample(ctx, &small, d, numbers)
-	if err != nil {
-		return nil, fmt.Errorf("read a sample of the images: %w", err)
-	} else if !byTask {
-		labels = nil
 	}
 	s.survey, err = shrink.Measure(ctx, s.whole, images, shrink.Config{Backbone: true, Labels: labels, Progress: progress})
 	return s, err
