@@ -110,7 +110,7 @@ func (c *contest) offerForms(ctx context.Context) error {
 	inInt8.full.Labels = c.scoring.full.Labels
 	usual := c.plain
 	if c.quickens() {
-		usual = c.quick.measured
+		usual, inInt8.half = c.quick.measured, c.quick.scoring.half
 	}
 	c.scoreStudent()
 	offers := []wire.Offer{c.offerForm(job.BestInt8, usual, inInt8, integer)}

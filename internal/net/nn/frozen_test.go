@@ -250,3 +250,25 @@ func TestInt8OfTrainedWeights(t *testing.T) {
 		}
 	})
 }
+
+// TestRough has a MobileNet, whose linear layers are rounded too. An image gives the same in any batch, and with any threads.
+func TestRough(t *testing.T) {
+	eachKernel(t, func(t *testing.T) {
+		n, err := nn.New(arch.Config{Architecture: "mobilenet_v3_small", Width: 1, Outputs: 10, Size: 32, Channels: 3})
+		if err != nil {
+			t.Fatal(err)
+		}
+		const batch = 5
+		s, images, rough := n.NewState(), imgs(batch, 32, 3), infer.FreezeConfig{Rough: true}
+		n.Init(s, 1)
+		frozen := freeze(t, n, s, rough)
+		got := inferred(t, frozen, nn.InferenceConfig{Batch: batch, Places: make(chan struct{}, 2)}, images).Output(graph.Logits)
+		want := inferred(t, freeze(t, n, s, infer.FreezeConfig{}), nn.InferenceConfig{Batch: batch}, images).Output(graph.Logits)
+		if relative := off(got, want); !(relative < 0.1) || relative < 1e-4 {
+			t.Errorf("the logits have a relative error of %.2g", relative)
+		}
+		if last := inferred(t, frozen, nn.InferenceConfig{Batch: 1}, images[len(images)*(batch-1)/batch:]).Output(graph.Logits); !slices.Equal(last, got[len(got)-len(last):]) {
+			t.Error("an image's logits depend on the images beside it, or on the threads")
+		}
+	})
+}
