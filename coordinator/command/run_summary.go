@@ -26,6 +26,9 @@ func printSummary(w io.Writer, s *evaluate.Summary, file string, set []string) e
 	if s.PlannedSteps > 0 {
 		row("ended early", fmt.Sprintf("the validation scores stopped improving; %d steps were planned", s.PlannedSteps))
 	}
+	if s.ChosenSize > 0 {
+		row("input", chosenInput(s))
+	}
 	if s.ImagesPerSecond > 0 { // the speed and the loss of a cluster's run are unknown if it was not evaluated
 		row("images/s", fmt.Sprintf("%.0f", s.ImagesPerSecond))
 	}

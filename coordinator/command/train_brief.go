@@ -58,7 +58,9 @@ func briefSummary(s *evaluate.Summary, log string) string {
 	if s.Points == nil { // Otherwise the caveats come first, since they are about the answers without the recalls.
 		text, last = text+last, ""
 	}
-	text += choiceText(s)
+	if text += choiceText(s); s.ChosenSize > 0 {
+		text += "The student's input has " + chosenInput(s) + ".\n"
+	}
 	caveats := v.Caveats
 	if v.State == wire.StateFailed {
 		caveats = v.Brief
@@ -77,6 +79,10 @@ func briefSummary(s *evaluate.Summary, log string) string {
 		return text + details
 	}
 	return text + details + useIt(delivered(s))
+}
+
+func chosenInput(s *evaluate.Summary) string {
+	return fmt.Sprintf("%d x %[1]d pixels, since more would hardly change an answer", s.ChosenSize)
 }
 
 // delivered is the folder of the model that a run has chosen, or else that of its student.

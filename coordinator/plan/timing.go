@@ -176,7 +176,7 @@ type probe struct {
 func withoutSaving(steps int) []string {
 	return []string{
 		fmt.Sprintf("steps=%d", steps), "dataset.test=", "dataset.validation=", "checkpoint.every=1000000", "student.continues=false", "student.replaces=false",
-		"evaluate.exemplars=0", "student.integer=0", "student.half_every=0", "student.solve=0", "student.compare_start=", "student.origin=",
+		"evaluate.exemplars=0", "student.integer=0", "student.half_every=0", "student.choose_size=false", "student.solve=0", "student.compare_start=", "student.origin=",
 	}
 }
 

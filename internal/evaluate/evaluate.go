@@ -44,6 +44,8 @@ type Report struct {
 	Agreement    *task.Score `json:"agreement,omitempty"`     // in place of Score: against a detector's boxes in unlabelled images that the student has not seen
 	StartScore   *task.Score `json:"start_score,omitempty"`   // of the student before its first step, with student.compare_start
 
+	ChosenSize int `json:"chosen_size,omitempty"` // of the student's input, if student.choose_size has made that smaller
+
 	Cached int `json:"cached,omitempty"` // results of any of the networks that came from the feature cache
 
 	Classifier *wire.Classifier `json:"classifier,omitempty"` // nil: the images have no classes
@@ -124,6 +126,10 @@ func (e *evaluation) measureAll(ctx context.Context, folder storage.Bucket) (*Re
 		return r, nil // nothing to compare with
 	}
 	final, m, err := e.load(ctx, folder)
+	if err == nil && e.job.Spec.Student.ChooseSize && final.Config.Size < e.job.Spec.Student.Size {
+		r.ChosenSize = final.Config.Size
+		e.job, err = e.job.Smaller() // The untrained student gets that size too.
+	}
 	if err == nil && e.Run != nil {
 		r.Costs, err = e.costs(m)
 	}

@@ -285,6 +285,8 @@ func (d *decoder) checkStudent(s Student) {
 func (d *decoder) checkTrainSize(s *Spec) {
 	const key = "student.train_size"
 	switch size := s.Student.TrainSize; {
+	case size == 0 && s.Student.ChooseSize && d.ok(key):
+		d.fault("student.choose_size", "chooses between student.size and student.train_size, which is not set; set that, or remove it")
 	case size == 0 || !d.ok(key, "student.size"):
 	case size < minSize || size > s.Student.Size:
 		d.fault(key, "is %d; use from %d pixels up to student.size (%d), or remove it", size, minSize, s.Student.Size)

@@ -332,6 +332,10 @@ func networkFields() []Field {
 			Meaning: "One step in so many sees its views at half their width and height, which trains the [quick student](best.md#the-quick-student). 0 means none.",
 		},
 		{
+			Path: "student.choose_size", Type: TypeBoolean, Default: "false",
+			Meaning: "Give the finished student an input of train_size if the held-out images show that it [needs no more pixels](best.md#the-students-pixels).",
+		},
+		{
 			Path: "student.decoder", Type: TypeInteger, Unit: "pixels", Default: "0", Bounds: closed(0, anchor.PyramidStride),
 			Meaning: "For masks and boxes: the stride of the output map, 4 or 8. A YOLOX has 32, its coarsest.",
 		},

@@ -49,6 +49,9 @@ func override(root *yaml.Node, text string) []Fault {
 			dropBelow(root, "student.train_size")
 			dropBelow(root, "student.half_every")
 		}
+		if key == "student.size" || key == "student.train_size" || key == "student.integer" && node.Value != "0" { // A size that is asked for stays.
+			dropBelow(root, "student.choose_size")
+		}
 	}
 	return nil
 }

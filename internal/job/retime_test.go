@@ -65,3 +65,16 @@ func TestFaultsOfViewsAndLengths(t *testing.T) {
 		}
 	}
 }
+
+func TestChooseSizeNeedsTwoSizes(t *testing.T) {
+	file := []byte(strings.Replace(retimedJob, "train_size: 224", "train_size: 224, choose_size: true", 1))
+	for override, want := range map[string]bool{"seed=2": true, "student.size=256": false, "student.train_size=192": false} {
+		if s, err := job.Decode(file, "job.yaml", []string{override}); err != nil || s.Student.ChooseSize != want {
+			t.Errorf("%s: %+v, %v", override, s, err)
+		}
+	}
+	_, err := job.Decode(file, "job.yaml", []string{"student.train_size=0", "student.choose_size=true"})
+	if !strings.Contains(fmt.Sprint(err), "student.train_size, which is not set") {
+		t.Errorf("without train_size: %v", err)
+	}
+}

@@ -201,6 +201,8 @@ type Student struct {
 	TrainSize int `yaml:"train_size" json:"train_size,omitempty"` // height and width of the views in training; 0: Size
 	HalfEvery int `yaml:"half_every" json:"half_every,omitempty"` // One step in so many halves them, as a quick student does; 0: none.
 
+	ChooseSize bool `yaml:"choose_size" json:"choose_size,omitempty"` // The finished student has TrainSize in place of Size if it gives the same answers there.
+
 	Widths string `yaml:"widths" json:"widths,omitempty"` // of a cut network's layers; see arch.Widths
 
 	IdentityInit bool `yaml:"identity_init" json:"identity_init,omitempty"` // random weights begin close to the identity

@@ -133,12 +133,12 @@ func (t *Trainer) train(ctx context.Context, a agent.Assignment, s agent.Session
 	if err := r.keeper.Flush(ctx, a.Rank); err != nil {
 		return agent.Outcome{}, err
 	}
-	if r.product = productOf(r.state); outcome == train.Finished {
+	if r.product = productOf(r.job, r.state); outcome == train.Finished {
 		if r.product, err = r.chooseProduct(ctx, t.evaluation(r, a)); err != nil {
 			return agent.Outcome{}, err
 		}
 	}
-	out, err := finish(ctx, s.Notice, r.bucket, r.job, r.product, a.Rank, outcome)
+	out, err := finish(ctx, s.Notice, r.bucket, r.product, a.Rank, outcome)
 	if err != nil || out.Kind != wire.Finished || !r.evaluates {
 		return out, err
 	}
@@ -205,8 +205,7 @@ func (t *Trainer) Prepare(m wire.Prepare, done func(error)) {
 }
 
 // finish reports how training ended; rank 0 also writes the finished student.
-func finish(ctx context.Context, notice func(string), run storage.Bucket, j *setup.Job, state product, rank int, o train.Outcome,
-) (agent.Outcome, error) {
+func finish(ctx context.Context, notice func(string), run storage.Bucket, state product, rank int, o train.Outcome) (agent.Outcome, error) {
 	digest, err := state.Digest()
 	if err != nil {
 		return agent.Outcome{}, err
@@ -217,7 +216,7 @@ func finish(ctx context.Context, notice func(string), run storage.Bucket, j *set
 	}
 	out.Kind = wire.Finished
 	if rank == 0 {
-		write := func() error { return writeStudent(ctx, run, j, state, digest) }
+		write := func() error { return writeStudent(ctx, run, state, digest) }
 		if err := persist(ctx, notice, "the student", write); err != nil {
 			if ctx.Err() == nil {
 				err = fmt.Errorf("%w: %v", train.ErrUnsaved, err) // no interruption, whatever the cause
@@ -248,7 +247,8 @@ func retry(ctx context.Context, within time.Duration, passes func(error) bool, l
 }
 
 // writeStudent writes the student, config.json last: with it the folder is whole. After a refit it first writes the network to measure.
-func writeStudent(ctx context.Context, run storage.Bucket, j *setup.Job, state product, digest string) error {
+func writeStudent(ctx context.Context, run storage.Bucket, state product, digest string) error {
+	j := state.job
 	history, err := learned.OfJob(ctx, run, j.Spec, j.Data)
 	if err != nil {
 		return err

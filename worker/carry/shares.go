@@ -47,7 +47,7 @@ func (t *Trainer) assist(ctx context.Context, r *run, a agent.Assignment, sessio
 	mark := fmt.Sprint(marks(a), a.Rank)
 	err := storage.WriteAll(wanted, r.bucket, mark, nil)
 	if err == nil {
-		err = evaluate.ComputeShare(wanted, r.job, r.product.Student(), r.product.Measured, a.Lanes, t.evaluation(r, a))
+		err = evaluate.ComputeShare(wanted, r.product.job, r.product.Student(), r.product.Measured, a.Lanes, t.evaluation(r, a))
 	}
 	if err = errors.Join(err, r.bucket.Delete(ctx, mark)); err != nil && wanted.Err() == nil {
 		t.Logger.Warn("this worker's share of the evaluation is left to rank 0", "job", a.Run, "err", err)
@@ -66,7 +66,7 @@ func (r *run) summarised(ctx context.Context) bool {
 func (t *Trainer) gatherShares(ctx context.Context, r *run, a agent.Assignment, c evaluate.Config) error {
 	const pause = 100 * time.Millisecond
 	began := time.Now()
-	if err := evaluate.ComputeShare(ctx, r.job, r.product.Student(), r.product.Measured, a.Lanes, c); err != nil {
+	if err := evaluate.ComputeShare(ctx, r.product.job, r.product.Student(), r.product.Measured, a.Lanes, c); err != nil {
 		return err
 	}
 	done, lane := time.Now(), time.Since(began)/time.Duration(max(1, len(a.Lanes)))

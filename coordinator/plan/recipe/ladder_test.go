@@ -255,7 +255,7 @@ func TestLetterboxFollowsTheImages(t *testing.T) {
 func TestLongJobsTrainTheQuickStudent(t *testing.T) {
 	untaught := func(w *recipe.Requirements) { w.Teacher, w.Head, w.Distils = nil, false, false }
 	halved, with := climbed(t, 20, untaught)
-	if halved.Student.HalfEvery != 4 || with.Minutes > 20 {
+	if halved.Student.HalfEvery != 4 || !halved.Student.ChooseSize || with.Minutes > 20 {
 		t.Errorf("%+v, %+v", halved.Student, with)
 	}
 	overrides, err := intent.Read([]string{"evaluate.quick_student=false"})
@@ -271,7 +271,7 @@ func TestLongJobsTrainTheQuickStudent(t *testing.T) {
 		"a short job":       func(w *recipe.Requirements) { w.Minutes = 3 },
 	} {
 		s, without := climbed(t, 20, func(w *recipe.Requirements) { untaught(w); change(w) })
-		if s.Student.HalfEvery != 0 || name == "turned off" && (without.Size != with.Size || with.Epochs < 1.1*without.Epochs) {
+		if s.Student.HalfEvery != 0 || s.Student.ChooseSize || name == "turned off" && (without.Size != with.Size || with.Epochs < 1.1*without.Epochs) {
 			t.Errorf("%s: %+v, %+v, against %+v", name, s.Student, without, with)
 		}
 	}

@@ -35,8 +35,12 @@ func (r *Recipe) halves(epochs float64) bool {
 }
 
 // writeHalfSteps gives the job steps at half the size, and as many more epochs as these save time. The rung stays, so that the time does not go into pixels.
+// A student that has learned both sizes may need fewer than the rung's. That of an update keeps its input, which its users' programs expect.
 func (r *Recipe) writeHalfSteps(seconds float64) {
 	r.file.set("student.half_every", halfEvery, "one step in so many sees half the size, which trains the quick student")
+	if w := r.request; w.Previous == nil && r.rung.trained() < r.rung.size && !w.Overrides.Sets("student.train_size") {
+		r.file.set("student.choose_size", true, "the input has only train_size if the held-out images show that more pixels change nothing")
+	}
 	r.cost.step = r.step(r.plan, r.meanStep())
 	r.writeEpochs(seconds, r.cost.step, 0)
 }

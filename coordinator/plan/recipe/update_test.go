@@ -39,6 +39,14 @@ func TestUpdateKeepsAnEditedJob(t *testing.T) {
 	}
 }
 
+func TestUpdateKeepsAChosenSize(t *testing.T) {
+	old := fineTuning(t, nil)
+	old.Student.Size, old.Student.TrainSize, old.Student.HalfEvery, old.Student.ChooseSize = 256, 200, 4, true
+	if s := fineTuning(t, &recipe.Previous{Job: old}); s.Student.Size != 200 || s.Student.ChooseSize {
+		t.Errorf("%+v", s.Student)
+	}
+}
+
 // An update of unlabelled images spends its minutes on steps, even if the old job had stored views.
 func TestUpdateOfUnlabelledImagesUsesItsMinutes(t *testing.T) {
 	const step = 0.4 // seconds

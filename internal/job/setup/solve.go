@@ -64,14 +64,18 @@ func (j *Job) solvable(labels []int) bool {
 
 // lastInputs returns the inputs of the last layer for a sample of a dataset's labelled images, and their classes.
 func (j *Job) lastInputs(ctx context.Context, s *graph.State, d *dataset.Dataset, labels []int) (inputs []float32, classes []int, err error) {
-	labelled := subset.Where(len(labels), func(image int) bool { return labels[image] >= 0 })
-	var all []specimen
-	for _, i := range dataset.SpreadLabels(subset.Pick(labels, labelled), min(len(labelled), j.Spec.Student.Solve)) {
-		all = append(all, specimen{image: labelled[i]})
-	}
-	all, err = j.observe(ctx, s, d, all)
+	all, err := j.observe(ctx, s, d, specimensOf(labels, j.Spec.Student.Solve))
 	for _, x := range all {
 		inputs, classes = append(inputs, x.inputs...), append(classes, labels[x.image])
 	}
 	return inputs, classes, err
+}
+
+// specimensOf returns up to so many of the images that have a label, spread over their classes.
+func specimensOf(labels []int, most int) (all []specimen) {
+	labelled := subset.Where(len(labels), func(image int) bool { return labels[image] >= 0 })
+	for _, i := range dataset.SpreadLabels(subset.Pick(labels, labelled), min(len(labelled), most)) {
+		all = append(all, specimen{image: labelled[i]})
+	}
+	return all
 }

@@ -214,6 +214,25 @@ func TestQuickThresholdHolds(t *testing.T) {
 	}
 }
 
+// TestSuffices: a network is hardly ever taken alone if it changes over half a percent of new answers, and never if it loses a rare class.
+func TestSuffices(t *testing.T) {
+	taken := func(noise float64) (draws int) {
+		for seed := range uint64(40) {
+			if cascade.Suffices(glances(seed, 200, 5, 0.2, noise)) {
+				draws++
+			}
+		}
+		return draws
+	}
+	if _, changed, _ := changes(glances(1000, 10000, 5, 0.2, 0.5), 0); changed < 0.01 || taken(0.5) > 2 || taken(0.01) < 25 {
+		t.Errorf("%d draws take a network that changes %.3f of the answers, and %d one that changes next to none", taken(0.5), changed, taken(0.01))
+	}
+	same := slices.Repeat([]cascade.Glance{{Student: []float32{0, 4}, Quick: []float32{0, 4}}}, 1000)
+	if !cascade.Suffices(same) || cascade.Suffices(append(same, cascade.Glance{Student: []float32{4, 0}, Quick: []float32{0, 4}})) {
+		t.Error("one lost image of a rare class must decide")
+	}
+}
+
 // TestQuickThresholdSeesABlindSpot: a defect that vanishes at half the size counts, even if only the learned images have it.
 func TestQuickThresholdSeesABlindSpot(t *testing.T) {
 	held, learned := glances(1, 100, 2, 0, 0.3), glances(2, 1000, 2, 0, 0.3)

@@ -55,36 +55,56 @@ func rival(logits []float32, class int) int {
 
 // QuickThreshold returns the least gap at which a quick student may answer. There must be some held-out images; the learned ones are optional.
 //
-// A hundred held-out images show hardly any changed answers, but each shows how far the student's logits fall from the quick student's. An image's chance
-// of another answer is therefore taken as the share of all drops that exceed its gap. The drops are first enlarged by two standard errors of their scale.
-// The learned images are too easy for that, but they show where the quick student is blind to a class that is too rare to be held out.
+// The learned images are too easy to estimate chances from, but they show where the quick student is blind to a class that is too rare to be held out.
 func QuickThreshold(held, learned []Glance) float64 {
 	const (
 		covered = 0.9 // of the drops' sizes, so that the threshold still holds where a prior has moved the boundaries
 		passed  = 0.2 // of the held-out images at least, which costs little time and leaves room for later images that are harder
 	)
-	var drops, sizes, gaps []float64
-	for _, g := range held {
-		drop := g.drop() * (1 + 2/math.Sqrt(float64(len(held))))
-		drops, sizes, gaps = append(drops, drop), append(sizes, math.Abs(drop)), append(gaps, Gap(g.Quick))
+	drops := dropsOf(held)
+	var sizes, gaps []float64
+	for i, g := range held {
+		sizes, gaps = append(sizes, math.Abs(drops[i])), append(gaps, Gap(g.Quick))
 	}
-	slices.Sort(drops)
 	slices.Sort(sizes)
 	slices.Sort(gaps)
-	expected := func(g Glance) (class int, chance float64) {
-		return rival(g.Quick, vector.Argmax(g.Quick)), 1 - float64(sort.SearchFloat64s(drops, Gap(g.Quick)))/float64(len(drops))
+	return max(sizes[int(covered*float64(len(sizes)))], Gaps(gaps).Threshold(passed), firstUnsafe(held, drops.expected), firstUnsafe(learned, observed))
+}
+
+// Suffices reports whether the quicker network could answer all images alone, by the same limits on changed answers.
+func Suffices(held []Glance) bool {
+	return firstUnsafe(held, dropsOf(held).expected) == 0 && firstUnsafe(held, observed) == 0
+}
+
+// drops are those of the held-out images in ascending order, enlarged by two standard errors of their scale.
+//
+// A hundred images show hardly any changed answers, but each shows how far the student's logits fall from the quick student's. An image's chance of another
+// answer is therefore taken as the share of all drops that exceed its gap.
+type drops []float64
+
+func dropsOf(held []Glance) (all drops) {
+	for _, g := range held {
+		all = append(all, g.drop()*(1+2/math.Sqrt(float64(len(held)))))
 	}
-	observed := func(g Glance) (class int, chance float64) {
-		if class = vector.Argmax(g.Student); class != vector.Argmax(g.Quick) {
-			chance = 1
-		}
-		return class, chance
+	slices.Sort(all)
+	return all
+}
+
+// expected says which class an image may be lost to, and how probably.
+func (d drops) expected(g Glance) (class int, chance float64) {
+	return rival(g.Quick, vector.Argmax(g.Quick)), 1 - float64(sort.SearchFloat64s(d, Gap(g.Quick)))/float64(len(d))
+}
+
+// observed is expected for what has really happened to the image.
+func observed(g Glance) (class int, chance float64) {
+	if class = vector.Argmax(g.Student); class != vector.Argmax(g.Quick) {
+		chance = 1
 	}
-	return max(sizes[int(covered*float64(len(sizes)))], Gaps(gaps).Threshold(passed), firstUnsafe(held, expected), firstUnsafe(learned, observed))
+	return class, chance
 }
 
 // firstUnsafe lets the quick student answer ever less certain images, and returns a threshold just above the gap at which too many answers would change, of
-// all images or of those that the student gives one class. risk says which class an image may be lost to, and how probably.
+// all images or of those that the student gives one class. It returns 0 if that never happens.
 func firstUnsafe(images []Glance, risk func(Glance) (class int, chance float64)) float64 {
 	const margin = 1.001
 	members, lost, all := map[int]float64{}, map[int]float64{}, 0.0

@@ -20,7 +20,7 @@ var recordedPlans = map[string][]string{
 }
 
 // fingerprint identifies the recipe of a task in a source tree. It is a hash of the settings in the task's recorded plans and reference jobs, without
-// their comments, the keys that follow from the machines' speed and network, and student.draft and evaluate.quick_student, which have no part in the training.
+// their comments, the keys that follow from the machines' speed and network, and those that have no part in the training.
 func fingerprint(tree fs.FS, task string) (string, error) {
 	jobs, err := referenceJobs(task)
 	if err != nil {
@@ -41,6 +41,7 @@ func fingerprint(tree fs.FS, task string) (string, error) {
 }
 
 func hashSettings(jobs [][]byte) (string, error) {
+	ignored := []string{"epochs", "steps", "checkpoint.every", "gradient_bits", "student.draft", "student.choose_size", "evaluate.quick_student"}
 	hash := sha256.New()
 	for _, job := range jobs {
 		settings, err := recipe.Settings(job)
@@ -49,7 +50,7 @@ func hashSettings(jobs [][]byte) (string, error) {
 		}
 		var lines []string
 		for _, s := range settings {
-			if !slices.Contains([]string{"epochs", "steps", "checkpoint.every", "gradient_bits", "student.draft", "evaluate.quick_student"}, s.Key) {
+			if !slices.Contains(ignored, s.Key) {
 				lines = append(lines, s.Key+"="+s.Value)
 			}
 		}

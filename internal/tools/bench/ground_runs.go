@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -187,7 +188,7 @@ func (g *ground) tryRun(ctx context.Context, r runSituation, a *attempt) error {
 	if err != nil {
 		return err
 	}
-	a.Teacher, a.Pixels, a.Steps, a.Weights, a.Recipe = t.Init.Teacher, t.Init.Size, t.Steps, t.weights(), t.Recipe
+	a.Teacher, a.Pixels, a.Steps, a.Weights, a.Recipe = t.Init.Teacher, cmp.Or(t.ChosenSize, t.Init.Size), t.Steps, t.weights(), t.Recipe
 	return r.score(ctx, a, t, filepath.Join(folder, wire.StudentFolder), test)
 }
 

@@ -25,6 +25,7 @@ student:
   zero_classifier: true # the new last layer starts at zero, which spares the pretrained features
   solve: 3000 # images, at most, to which the last layer is fitted again in the end, at their full size
   half_every: 4 # one step in so many sees half the size, which trains the quick student
+  choose_size: true # the input has only train_size if the held-out images show that more pixels change nothing
 batch: 32 # images per step
 lanes: 2 # parts of each batch, which workers and threads compute in parallel
 epochs: 100 # passes over the images: about 11 min at 0.18 s per step
