@@ -168,6 +168,11 @@ func combineRows(out, src []float32, stride int, weights []float32) {
 }
 
 func resampleRow(out []float32, src []uint8, first, weights []int32, taps int) {
+	if n := len(first) &^ 3; chosen == avx512 && taps > 2 { // Two taps are faster one pixel at a time.
+		resampleRowAVX512(out, src, first[:n], weights, taps)
+		resampleRowGeneric(out[3*n:], src, first[n:], weights[n*taps:], taps)
+		return
+	}
 	if chosen == generic || cap(src) == len(src) { // only an image's last row has no byte behind it
 		resampleRowGeneric(out, src, first, weights, taps)
 		return

@@ -123637,6 +123637,257 @@ DATA table15<>+24(SB)/4, $0x437f0000
 DATA table15<>+28(SB)/4, $0x437f0000
 GLOBL table15<>(SB), RODATA|NOPTR, $32
 
+// func resampleRowAVX512(out []float32, src []uint8, first []int32, weights []int32, taps int)
+// Requires: AVX, AVX512DQ, AVX512F, BMI2, CMOV
+TEXT ·resampleRowAVX512(SB), NOSPLIT, $0-104
+	VMOVDQU32    tapOfLane<>+0(SB), Z0
+	VMOVDQU32    lanesOfTap0<>+0(SB), Z1
+	VMOVDQU32    lanesOfTap1<>+0(SB), Z2
+	VMOVDQU32    lanesOfTap2<>+0(SB), Z3
+	VMOVDQU32    lanesOfTap3<>+0(SB), Z4
+	VMOVDQU32    lanesOfTap4<>+0(SB), Z5
+	MOVQ         src_base+24(FP), AX
+	MOVQ         weights_base+72(FP), CX
+	MOVQ         taps+96(FP), DX
+	SHLQ         $0x02, DX
+	MOVQ         $0x00000006, BX
+	MOVL         $0xffffffff, SI
+	BZHIL        BX, SI, SI
+	KMOVW        SI, K1
+	MOVQ         $0x0000000c, BX
+	MOVL         $0xffffffff, SI
+	BZHIL        BX, SI, SI
+	KMOVW        SI, K2
+	VPBROADCASTD table13<>+0(SB), Z6
+	VXORPS       Z7, Z7, Z7
+	VBROADCASTSS constant20<>+0(SB), Z8
+	MOVQ         out_base+0(FP), BX
+	MOVQ         first_base+48(FP), SI
+	MOVQ         first_len+56(FP), DI
+	SUBQ         $0x00000004, DI
+	JLT          end
+
+loop:
+	VXORPS  Z9, Z9, Z9
+	MOVLQSX (SI), R8
+	LEAQ    (R8)(R8*2), R8
+	ADDQ    AX, R8
+	VXORPS  Z10, Z10, Z10
+	MOVLQSX 4(SI), R9
+	LEAQ    (R9)(R9*2), R9
+	ADDQ    AX, R9
+	VXORPS  Z11, Z11, Z11
+	MOVLQSX 8(SI), R10
+	LEAQ    (R10)(R10*2), R10
+	ADDQ    AX, R10
+	VXORPS  Z12, Z12, Z12
+	MOVLQSX 12(SI), R11
+	LEAQ    (R11)(R11*2), R11
+	ADDQ    AX, R11
+	MOVQ    taps+96(FP), R12
+
+taps:
+	MOVQ        $0x00000005, R13
+	CMPQ        R12, R13
+	CMOVQLT     R12, R13
+	MOVL        $0xffffffff, R14
+	BZHIL       R13, R14, R14
+	KMOVW       R14, K3
+	MOVQ        CX, R14
+	LEAQ        (CX)(R13*4), CX
+	LEAQ        (R13)(R13*2), R13
+	MOVL        $0xffffffff, R15
+	BZHIL       R13, R15, R15
+	KMOVW       R15, K4
+	VMOVDQU32.Z (R14), K3, Z13
+	VPMOVZXBD.Z (R8), K4, Z14
+	VPERMD      Z13, Z0, Z13
+	VPMULLD     Z13, Z14, Z13
+	VPADDD      Z13, Z9, Z9
+	ADDQ        DX, R14
+	ADDQ        R13, R8
+	VMOVDQU32.Z (R14), K3, Z13
+	VPMOVZXBD.Z (R9), K4, Z14
+	VPERMD      Z13, Z0, Z13
+	VPMULLD     Z13, Z14, Z13
+	VPADDD      Z13, Z10, Z10
+	ADDQ        DX, R14
+	ADDQ        R13, R9
+	VMOVDQU32.Z (R14), K3, Z13
+	VPMOVZXBD.Z (R10), K4, Z14
+	VPERMD      Z13, Z0, Z13
+	VPMULLD     Z13, Z14, Z13
+	VPADDD      Z13, Z11, Z11
+	ADDQ        DX, R14
+	ADDQ        R13, R10
+	VMOVDQU32.Z (R14), K3, Z13
+	VPMOVZXBD.Z (R11), K4, Z14
+	VPERMD      Z13, Z0, Z13
+	VPMULLD     Z13, Z14, Z13
+	VPADDD      Z13, Z12, Z12
+	ADDQ        DX, R14
+	ADDQ        R13, R11
+	SUBQ        $0x00000005, R12
+	JGT         taps
+	ADDQ        DX, CX
+	LEAQ        (CX)(DX*2), CX
+	VMOVDQA32   Z1, Z13
+	VPERMI2D    Z10, Z9, Z13
+	VPADDD      Z13, Z6, Z13
+	VMOVDQA32   Z2, Z14
+	VPERMI2D    Z10, Z9, Z14
+	VPADDD      Z14, Z13, Z13
+	VMOVDQA32   Z3, Z14
+	VPERMI2D    Z10, Z9, Z14
+	VPADDD      Z14, Z13, Z13
+	VMOVDQA32   Z4, Z14
+	VPERMI2D    Z10, Z9, Z14
+	VPADDD      Z14, Z13, Z13
+	VMOVDQA32   Z5, Z14
+	VPERMI2D    Z10, Z9, Z14
+	VPADDD      Z14, Z13, Z9
+	VMOVDQA32   Z1, Z10
+	VPERMI2D    Z12, Z11, Z10
+	VPADDD      Z10, Z6, Z10
+	VMOVDQA32   Z2, Z13
+	VPERMI2D    Z12, Z11, Z13
+	VPADDD      Z13, Z10, Z10
+	VMOVDQA32   Z3, Z13
+	VPERMI2D    Z12, Z11, Z13
+	VPADDD      Z13, Z10, Z10
+	VMOVDQA32   Z4, Z13
+	VPERMI2D    Z12, Z11, Z13
+	VPADDD      Z13, Z10, Z10
+	VMOVDQA32   Z5, Z13
+	VPERMI2D    Z12, Z11, Z13
+	VPADDD      Z13, Z10, Z10
+	VPBLENDMD   Z9, Z10, K1, Z15
+	VPSRAD      $0x16, Z15, Z9
+	VPMAXSD     Z7, Z9, Z9
+	VCVTDQ2PS   Z9, Z9
+	VMINPS      Z8, Z9, Z9
+	VDIVPS      Z8, Z9, Z9
+	VMOVUPS     Z9, K2, (BX)
+	ADDQ        $0x00000030, BX
+	ADDQ        $0x00000010, SI
+	SUBQ        $0x00000004, DI
+	JGE         loop
+
+end:
+	VZEROUPPER
+	RET
+
+DATA tapOfLane<>+0(SB)/4, $0x00000000
+DATA tapOfLane<>+4(SB)/4, $0x00000000
+DATA tapOfLane<>+8(SB)/4, $0x00000000
+DATA tapOfLane<>+12(SB)/4, $0x00000001
+DATA tapOfLane<>+16(SB)/4, $0x00000001
+DATA tapOfLane<>+20(SB)/4, $0x00000001
+DATA tapOfLane<>+24(SB)/4, $0x00000002
+DATA tapOfLane<>+28(SB)/4, $0x00000002
+DATA tapOfLane<>+32(SB)/4, $0x00000002
+DATA tapOfLane<>+36(SB)/4, $0x00000003
+DATA tapOfLane<>+40(SB)/4, $0x00000003
+DATA tapOfLane<>+44(SB)/4, $0x00000003
+DATA tapOfLane<>+48(SB)/4, $0x00000004
+DATA tapOfLane<>+52(SB)/4, $0x00000004
+DATA tapOfLane<>+56(SB)/4, $0x00000004
+DATA tapOfLane<>+60(SB)/4, $0x00000005
+GLOBL tapOfLane<>(SB), RODATA|NOPTR, $64
+
+DATA lanesOfTap0<>+0(SB)/4, $0x00000000
+DATA lanesOfTap0<>+4(SB)/4, $0x00000001
+DATA lanesOfTap0<>+8(SB)/4, $0x00000002
+DATA lanesOfTap0<>+12(SB)/4, $0x00000010
+DATA lanesOfTap0<>+16(SB)/4, $0x00000011
+DATA lanesOfTap0<>+20(SB)/4, $0x00000012
+DATA lanesOfTap0<>+24(SB)/4, $0x00000000
+DATA lanesOfTap0<>+28(SB)/4, $0x00000001
+DATA lanesOfTap0<>+32(SB)/4, $0x00000002
+DATA lanesOfTap0<>+36(SB)/4, $0x00000010
+DATA lanesOfTap0<>+40(SB)/4, $0x00000011
+DATA lanesOfTap0<>+44(SB)/4, $0x00000012
+DATA lanesOfTap0<>+48(SB)/4, $0x00000000
+DATA lanesOfTap0<>+52(SB)/4, $0x00000001
+DATA lanesOfTap0<>+56(SB)/4, $0x00000002
+DATA lanesOfTap0<>+60(SB)/4, $0x00000010
+GLOBL lanesOfTap0<>(SB), RODATA|NOPTR, $64
+
+DATA lanesOfTap1<>+0(SB)/4, $0x00000003
+DATA lanesOfTap1<>+4(SB)/4, $0x00000004
+DATA lanesOfTap1<>+8(SB)/4, $0x00000005
+DATA lanesOfTap1<>+12(SB)/4, $0x00000013
+DATA lanesOfTap1<>+16(SB)/4, $0x00000014
+DATA lanesOfTap1<>+20(SB)/4, $0x00000015
+DATA lanesOfTap1<>+24(SB)/4, $0x00000003
+DATA lanesOfTap1<>+28(SB)/4, $0x00000004
+DATA lanesOfTap1<>+32(SB)/4, $0x00000005
+DATA lanesOfTap1<>+36(SB)/4, $0x00000013
+DATA lanesOfTap1<>+40(SB)/4, $0x00000014
+DATA lanesOfTap1<>+44(SB)/4, $0x00000015
+DATA lanesOfTap1<>+48(SB)/4, $0x00000003
+DATA lanesOfTap1<>+52(SB)/4, $0x00000004
+DATA lanesOfTap1<>+56(SB)/4, $0x00000005
+DATA lanesOfTap1<>+60(SB)/4, $0x00000013
+GLOBL lanesOfTap1<>(SB), RODATA|NOPTR, $64
+
+DATA lanesOfTap2<>+0(SB)/4, $0x00000006
+DATA lanesOfTap2<>+4(SB)/4, $0x00000007
+DATA lanesOfTap2<>+8(SB)/4, $0x00000008
+DATA lanesOfTap2<>+12(SB)/4, $0x00000016
+DATA lanesOfTap2<>+16(SB)/4, $0x00000017
+DATA lanesOfTap2<>+20(SB)/4, $0x00000018
+DATA lanesOfTap2<>+24(SB)/4, $0x00000006
+DATA lanesOfTap2<>+28(SB)/4, $0x00000007
+DATA lanesOfTap2<>+32(SB)/4, $0x00000008
+DATA lanesOfTap2<>+36(SB)/4, $0x00000016
+DATA lanesOfTap2<>+40(SB)/4, $0x00000017
+DATA lanesOfTap2<>+44(SB)/4, $0x00000018
+DATA lanesOfTap2<>+48(SB)/4, $0x00000006
+DATA lanesOfTap2<>+52(SB)/4, $0x00000007
+DATA lanesOfTap2<>+56(SB)/4, $0x00000008
+DATA lanesOfTap2<>+60(SB)/4, $0x00000016
+GLOBL lanesOfTap2<>(SB), RODATA|NOPTR, $64
+
+DATA lanesOfTap3<>+0(SB)/4, $0x00000009
+DATA lanesOfTap3<>+4(SB)/4, $0x0000000a
+DATA lanesOfTap3<>+8(SB)/4, $0x0000000b
+DATA lanesOfTap3<>+12(SB)/4, $0x00000019
+DATA lanesOfTap3<>+16(SB)/4, $0x0000001a
+DATA lanesOfTap3<>+20(SB)/4, $0x0000001b
+DATA lanesOfTap3<>+24(SB)/4, $0x00000009
+DATA lanesOfTap3<>+28(SB)/4, $0x0000000a
+DATA lanesOfTap3<>+32(SB)/4, $0x0000000b
+DATA lanesOfTap3<>+36(SB)/4, $0x00000019
+DATA lanesOfTap3<>+40(SB)/4, $0x0000001a
+DATA lanesOfTap3<>+44(SB)/4, $0x0000001b
+DATA lanesOfTap3<>+48(SB)/4, $0x00000009
+DATA lanesOfTap3<>+52(SB)/4, $0x0000000a
+DATA lanesOfTap3<>+56(SB)/4, $0x0000000b
+DATA lanesOfTap3<>+60(SB)/4, $0x00000019
+GLOBL lanesOfTap3<>(SB), RODATA|NOPTR, $64
+
+DATA lanesOfTap4<>+0(SB)/4, $0x0000000c
+DATA lanesOfTap4<>+4(SB)/4, $0x0000000d
+DATA lanesOfTap4<>+8(SB)/4, $0x0000000e
+DATA lanesOfTap4<>+12(SB)/4, $0x0000001c
+DATA lanesOfTap4<>+16(SB)/4, $0x0000001d
+DATA lanesOfTap4<>+20(SB)/4, $0x0000001e
+DATA lanesOfTap4<>+24(SB)/4, $0x0000000c
+DATA lanesOfTap4<>+28(SB)/4, $0x0000000d
+DATA lanesOfTap4<>+32(SB)/4, $0x0000000e
+DATA lanesOfTap4<>+36(SB)/4, $0x0000001c
+DATA lanesOfTap4<>+40(SB)/4, $0x0000001d
+DATA lanesOfTap4<>+44(SB)/4, $0x0000001e
+DATA lanesOfTap4<>+48(SB)/4, $0x0000000c
+DATA lanesOfTap4<>+52(SB)/4, $0x0000000d
+DATA lanesOfTap4<>+56(SB)/4, $0x0000000e
+DATA lanesOfTap4<>+60(SB)/4, $0x0000001c
+GLOBL lanesOfTap4<>(SB), RODATA|NOPTR, $64
+
+DATA constant20<>+0(SB)/4, $(255.0)
+GLOBL constant20<>(SB), RODATA|NOPTR, $4
+
 // func halveRowsSIMD(out []float32, upper []float32, lower []float32)
 // Requires: AVX
 TEXT ·halveRowsSIMD(SB), NOSPLIT, $0-72
@@ -124753,8 +125004,8 @@ values_end:
 // func interpolateSIMD(dst []float32, near []float32, far []float32)
 // Requires: AVX
 TEXT ·interpolateSIMD(SB), NOSPLIT, $0-72
-	VBROADCASTSS constant20<>+0(SB), Y0
-	VBROADCASTSS constant21<>+0(SB), Y1
+	VBROADCASTSS constant21<>+0(SB), Y0
+	VBROADCASTSS constant22<>+0(SB), Y1
 	MOVQ         dst_base+0(FP), AX
 	MOVQ         near_base+24(FP), CX
 	MOVQ         far_base+48(FP), DX
@@ -124827,17 +125078,17 @@ values_end:
 	VZEROUPPER
 	RET
 
-DATA constant20<>+0(SB)/4, $(0.75)
-GLOBL constant20<>(SB), RODATA|NOPTR, $4
-
-DATA constant21<>+0(SB)/4, $(0.25)
+DATA constant21<>+0(SB)/4, $(0.75)
 GLOBL constant21<>(SB), RODATA|NOPTR, $4
+
+DATA constant22<>+0(SB)/4, $(0.25)
+GLOBL constant22<>(SB), RODATA|NOPTR, $4
 
 // func collectSIMD(dst []float32, before []float32, first []float32, second []float32, after []float32)
 // Requires: AVX
 TEXT ·collectSIMD(SB), NOSPLIT, $0-120
-	VBROADCASTSS constant20<>+0(SB), Y0
-	VBROADCASTSS constant21<>+0(SB), Y1
+	VBROADCASTSS constant21<>+0(SB), Y0
+	VBROADCASTSS constant22<>+0(SB), Y1
 	MOVQ         dst_base+0(FP), AX
 	MOVQ         before_base+24(FP), CX
 	MOVQ         first_base+48(FP), DX

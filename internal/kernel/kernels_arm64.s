@@ -518,6 +518,117 @@ DATA table15<>+24(SB)/4, $0x437f0000
 DATA table15<>+28(SB)/4, $0x437f0000
 GLOBL table15<>(SB), RODATA|NOPTR, $32
 
+DATA tapOfLane<>+0(SB)/4, $0x00000000
+DATA tapOfLane<>+4(SB)/4, $0x00000000
+DATA tapOfLane<>+8(SB)/4, $0x00000000
+DATA tapOfLane<>+12(SB)/4, $0x00000001
+DATA tapOfLane<>+16(SB)/4, $0x00000001
+DATA tapOfLane<>+20(SB)/4, $0x00000001
+DATA tapOfLane<>+24(SB)/4, $0x00000002
+DATA tapOfLane<>+28(SB)/4, $0x00000002
+DATA tapOfLane<>+32(SB)/4, $0x00000002
+DATA tapOfLane<>+36(SB)/4, $0x00000003
+DATA tapOfLane<>+40(SB)/4, $0x00000003
+DATA tapOfLane<>+44(SB)/4, $0x00000003
+DATA tapOfLane<>+48(SB)/4, $0x00000004
+DATA tapOfLane<>+52(SB)/4, $0x00000004
+DATA tapOfLane<>+56(SB)/4, $0x00000004
+DATA tapOfLane<>+60(SB)/4, $0x00000005
+GLOBL tapOfLane<>(SB), RODATA|NOPTR, $64
+
+DATA lanesOfTap0<>+0(SB)/4, $0x00000000
+DATA lanesOfTap0<>+4(SB)/4, $0x00000001
+DATA lanesOfTap0<>+8(SB)/4, $0x00000002
+DATA lanesOfTap0<>+12(SB)/4, $0x00000010
+DATA lanesOfTap0<>+16(SB)/4, $0x00000011
+DATA lanesOfTap0<>+20(SB)/4, $0x00000012
+DATA lanesOfTap0<>+24(SB)/4, $0x00000000
+DATA lanesOfTap0<>+28(SB)/4, $0x00000001
+DATA lanesOfTap0<>+32(SB)/4, $0x00000002
+DATA lanesOfTap0<>+36(SB)/4, $0x00000010
+DATA lanesOfTap0<>+40(SB)/4, $0x00000011
+DATA lanesOfTap0<>+44(SB)/4, $0x00000012
+DATA lanesOfTap0<>+48(SB)/4, $0x00000000
+DATA lanesOfTap0<>+52(SB)/4, $0x00000001
+DATA lanesOfTap0<>+56(SB)/4, $0x00000002
+DATA lanesOfTap0<>+60(SB)/4, $0x00000010
+GLOBL lanesOfTap0<>(SB), RODATA|NOPTR, $64
+
+DATA lanesOfTap1<>+0(SB)/4, $0x00000003
+DATA lanesOfTap1<>+4(SB)/4, $0x00000004
+DATA lanesOfTap1<>+8(SB)/4, $0x00000005
+DATA lanesOfTap1<>+12(SB)/4, $0x00000013
+DATA lanesOfTap1<>+16(SB)/4, $0x00000014
+DATA lanesOfTap1<>+20(SB)/4, $0x00000015
+DATA lanesOfTap1<>+24(SB)/4, $0x00000003
+DATA lanesOfTap1<>+28(SB)/4, $0x00000004
+DATA lanesOfTap1<>+32(SB)/4, $0x00000005
+DATA lanesOfTap1<>+36(SB)/4, $0x00000013
+DATA lanesOfTap1<>+40(SB)/4, $0x00000014
+DATA lanesOfTap1<>+44(SB)/4, $0x00000015
+DATA lanesOfTap1<>+48(SB)/4, $0x00000003
+DATA lanesOfTap1<>+52(SB)/4, $0x00000004
+DATA lanesOfTap1<>+56(SB)/4, $0x00000005
+DATA lanesOfTap1<>+60(SB)/4, $0x00000013
+GLOBL lanesOfTap1<>(SB), RODATA|NOPTR, $64
+
+DATA lanesOfTap2<>+0(SB)/4, $0x00000006
+DATA lanesOfTap2<>+4(SB)/4, $0x00000007
+DATA lanesOfTap2<>+8(SB)/4, $0x00000008
+DATA lanesOfTap2<>+12(SB)/4, $0x00000016
+DATA lanesOfTap2<>+16(SB)/4, $0x00000017
+DATA lanesOfTap2<>+20(SB)/4, $0x00000018
+DATA lanesOfTap2<>+24(SB)/4, $0x00000006
+DATA lanesOfTap2<>+28(SB)/4, $0x00000007
+DATA lanesOfTap2<>+32(SB)/4, $0x00000008
+DATA lanesOfTap2<>+36(SB)/4, $0x00000016
+DATA lanesOfTap2<>+40(SB)/4, $0x00000017
+DATA lanesOfTap2<>+44(SB)/4, $0x00000018
+DATA lanesOfTap2<>+48(SB)/4, $0x00000006
+DATA lanesOfTap2<>+52(SB)/4, $0x00000007
+DATA lanesOfTap2<>+56(SB)/4, $0x00000008
+DATA lanesOfTap2<>+60(SB)/4, $0x00000016
+GLOBL lanesOfTap2<>(SB), RODATA|NOPTR, $64
+
+DATA lanesOfTap3<>+0(SB)/4, $0x00000009
+DATA lanesOfTap3<>+4(SB)/4, $0x0000000a
+DATA lanesOfTap3<>+8(SB)/4, $0x0000000b
+DATA lanesOfTap3<>+12(SB)/4, $0x00000019
+DATA lanesOfTap3<>+16(SB)/4, $0x0000001a
+DATA lanesOfTap3<>+20(SB)/4, $0x0000001b
+DATA lanesOfTap3<>+24(SB)/4, $0x00000009
+DATA lanesOfTap3<>+28(SB)/4, $0x0000000a
+DATA lanesOfTap3<>+32(SB)/4, $0x0000000b
+DATA lanesOfTap3<>+36(SB)/4, $0x00000019
+DATA lanesOfTap3<>+40(SB)/4, $0x0000001a
+DATA lanesOfTap3<>+44(SB)/4, $0x0000001b
+DATA lanesOfTap3<>+48(SB)/4, $0x00000009
+DATA lanesOfTap3<>+52(SB)/4, $0x0000000a
+DATA lanesOfTap3<>+56(SB)/4, $0x0000000b
+DATA lanesOfTap3<>+60(SB)/4, $0x00000019
+GLOBL lanesOfTap3<>(SB), RODATA|NOPTR, $64
+
+DATA lanesOfTap4<>+0(SB)/4, $0x0000000c
+DATA lanesOfTap4<>+4(SB)/4, $0x0000000d
+DATA lanesOfTap4<>+8(SB)/4, $0x0000000e
+DATA lanesOfTap4<>+12(SB)/4, $0x0000001c
+DATA lanesOfTap4<>+16(SB)/4, $0x0000001d
+DATA lanesOfTap4<>+20(SB)/4, $0x0000001e
+DATA lanesOfTap4<>+24(SB)/4, $0x0000000c
+DATA lanesOfTap4<>+28(SB)/4, $0x0000000d
+DATA lanesOfTap4<>+32(SB)/4, $0x0000000e
+DATA lanesOfTap4<>+36(SB)/4, $0x0000001c
+DATA lanesOfTap4<>+40(SB)/4, $0x0000001d
+DATA lanesOfTap4<>+44(SB)/4, $0x0000001e
+DATA lanesOfTap4<>+48(SB)/4, $0x0000000c
+DATA lanesOfTap4<>+52(SB)/4, $0x0000000d
+DATA lanesOfTap4<>+56(SB)/4, $0x0000000e
+DATA lanesOfTap4<>+60(SB)/4, $0x0000001c
+GLOBL lanesOfTap4<>(SB), RODATA|NOPTR, $64
+
+DATA constant20<>+0(SB)/4, $(255.0)
+GLOBL constant20<>(SB), RODATA|NOPTR, $4
+
 DATA table16<>+0(SB)/4, $0x3e800000
 DATA table16<>+4(SB)/4, $0x3e800000
 DATA table16<>+8(SB)/4, $0x3e800000
@@ -786,11 +897,11 @@ DATA table40<>+24(SB)/4, $0x0001c5a2
 DATA table40<>+28(SB)/4, $0x0001c5a2
 GLOBL table40<>(SB), RODATA|NOPTR, $32
 
-DATA constant20<>+0(SB)/4, $(0.75)
-GLOBL constant20<>(SB), RODATA|NOPTR, $4
-
-DATA constant21<>+0(SB)/4, $(0.25)
+DATA constant21<>+0(SB)/4, $(0.75)
 GLOBL constant21<>(SB), RODATA|NOPTR, $4
+
+DATA constant22<>+0(SB)/4, $(0.25)
+GLOBL constant22<>(SB), RODATA|NOPTR, $4
 
 TEXT load4<>(SB), NOSPLIT|NOFRAME, $0
 	MOVD RSP, R17
@@ -105760,6 +105871,9 @@ tap:
 end:
 	RET
 
+TEXT ·resampleRowAVX512(SB), NOSPLIT, $0-104
+	UNDEF
+
 // func halveRowsSIMD(out []float32, upper []float32, lower []float32)
 TEXT ·halveRowsSIMD(SB), NOSPLIT, $80-72
 	MOVD $table16<>(SB), R19
@@ -107408,10 +107522,10 @@ values_end:
 
 // func interpolateSIMD(dst []float32, near []float32, far []float32)
 TEXT ·interpolateSIMD(SB), NOSPLIT, $80-72
-	MOVD $constant20<>(SB), R19
+	MOVD $constant21<>(SB), R19
 	FMOVS 0(R19), F0
 	WORD $0x4e040400 // dup v0.4s, v0.s[0]
-	MOVD $constant21<>(SB), R20
+	MOVD $constant22<>(SB), R20
 	FMOVS 0(R20), F1
 	WORD $0x4e040421 // dup v1.4s, v1.s[0]
 	MOVD dst_base+0(FP), R0
@@ -107512,10 +107626,10 @@ values_end:
 
 // func collectSIMD(dst []float32, before []float32, first []float32, second []float32, after []float32)
 TEXT ·collectSIMD(SB), NOSPLIT, $80-120
-	MOVD $constant20<>(SB), R19
+	MOVD $constant21<>(SB), R19
 	FMOVS 0(R19), F0
 	WORD $0x4e040400 // dup v0.4s, v0.s[0]
-	MOVD $constant21<>(SB), R20
+	MOVD $constant22<>(SB), R20
 	FMOVS 0(R20), F1
 	WORD $0x4e040421 // dup v1.4s, v1.s[0]
 	MOVD dst_base+0(FP), R0

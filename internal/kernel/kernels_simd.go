@@ -559,6 +559,11 @@ func combineRowsSIMD(out []float32, src []float32, stride int, weights []float32
 //go:noescape
 func resampleRowSIMD(out []float32, src []uint8, first []int32, weights []int32, taps int)
 
+// resampleRowAVX512 is resampleRowGeneric for a multiple of four pixels.
+//
+//go:noescape
+func resampleRowAVX512(out []float32, src []uint8, first []int32, weights []int32, taps int)
+
 // halveRowsSIMD is halveRowsGeneric for three channels. It reads and writes one value behind each slice.
 //
 //go:noescape

@@ -49,8 +49,8 @@ func TestPixels(t *testing.T) {
 func TestResampleRow(t *testing.T) {
 	sameEverywhere(t, "out", func(a *arena) (all []float32) {
 		r := random.New(random.PurposeTest, 2)
-		for taps := 1; taps < 9; taps++ {
-			first, length := []int32{0, 0, 3, 9, 20}, 3*(20+taps)
+		for taps := 1; taps < 18; taps++ {
+			first, length := []int32{0, 0, 3, 4, 4, 7, 9, 15, 20}[taps%3:], 3*(20+taps)
 			src := input[uint8](a, length+taps%2, func() float64 { return float64(r.IntN(256)) })
 			weights := input[int32](a, len(first)*taps, func() float64 { return float64((r.IntN(3<<kernel.ResampleBits) - 1<<kernel.ResampleBits) / taps) })
 			out := output[float32](a, 3*len(first))

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"math"
 
 	. "github.com/mmcloughlin/avo/build"
@@ -21,6 +22,7 @@ func pixels() {
 	normalize()
 	combineRows()
 	resampleRow()
+	wide(resampleFour)
 	halveRows()
 }
 
@@ -255,6 +257,79 @@ func resampleRow() {
 		VDIVPS(eight(255), sum, sum)
 		VMOVQ(sum, at[0])
 		VPEXTRD(U8(2), sum, at[0].Offset(8))
+	})
+	end()
+}
+
+// resampleFour has five taps of a pixel in a register, with their channels in turn. Masks keep all loads within the taps.
+func resampleFour() {
+	const together, chunk = 4, 5 // pixels, and taps of each
+	begin("resampleRow", "(out []float32, src []uint8, first, weights []int32, taps int)", "resampleRowAVX512 is resampleRowGeneric for a multiple of four pixels.")
+	indices := func(name string, of func(lane int) int) VecVirtual {
+		m := GLOBL(name, RODATA|NOPTR)
+		for i := range lanes {
+			DATA(4*i, U32(of(i)))
+		}
+		return result(VMOVDQU32, m)
+	}
+	spread := indices("tapOfLane", func(i int) int { return i / 3 })
+	var ofTap [chunk]VecVirtual // These take one tap's channels from two registers, and repeat them.
+	for k := range ofTap {
+		ofTap[k] = indices(fmt.Sprint("lanesOfTap", k), func(i int) int { return i/3%2*lanes + 3*k + i%3 })
+	}
+	firstLanes := func(n int) Register {
+		count := GP64()
+		MOVQ(U32(n), count)
+		return few(count).mask
+	}
+	src, weights, step := pointer("src"), pointer("weights"), bytes("taps")
+	firstPair, values, half, least, most := firstLanes(6), firstLanes(3*together), result(VPBROADCASTD, table(1<<21)), zero(), constant(255)
+	wholeOf("first", together, []string{"out", "first"}, []int{12, 4}, func(at []Mem) {
+		var sums [together]VecVirtual
+		var from [together]Register
+		for p := range sums {
+			sums[p], from[p] = zero(), GP64()
+			MOVLQSX(at[1].Offset(4*p), from[p])
+			LEAQ(Mem{Base: from[p], Index: from[p], Scale: 2}, from[p])
+			ADDQ(src, from[p])
+		}
+		left := integer("taps")
+		Label("taps")
+		n := GP64()
+		MOVQ(U32(chunk), n)
+		CMPQ(left, n)
+		CMOVQLT(left, n)
+		taps := few(n).mask
+		row := GP64()
+		MOVQ(weights, row)
+		LEAQ(Mem{Base: weights, Index: n, Scale: 4}, weights)
+		LEAQ(Mem{Base: n, Index: n, Scale: 2}, n)
+		channels := few(n).mask
+		for p, sum := range sums {
+			weight, pixels := vector(), vector()
+			VMOVDQU32_Z(Mem{Base: row}, taps, weight)
+			VPMOVZXBD_Z(Mem{Base: from[p]}, channels, pixels)
+			VPADDD(result(VPMULLD, result(VPERMD, weight, spread), pixels), sum, sum)
+			ADDQ(step, row)
+			ADDQ(n, from[p])
+		}
+		SUBQ(U32(chunk), left)
+		JGT(LabelRef("taps"))
+		ADDQ(step, weights)
+		LEAQ(Mem{Base: weights, Index: step, Scale: 2}, weights)
+
+		pair := func(a, b VecVirtual) (sum Op) {
+			sum = half
+			for _, order := range ofTap {
+				v := result(VMOVDQA32, order)
+				VPERMI2D(b, a, v)
+				sum = plus(sum, v)
+			}
+			return sum
+		}
+		v := result(VPBLENDMD, pair(sums[0], sums[1]), pair(sums[2], sums[3]), firstPair)
+		v = result(VMINPS, most, result(VCVTDQ2PS, result(VPMAXSD, least, result(VPSRAD, U8(22), v))))
+		VMOVUPS(result(VDIVPS, most, v), values, at[0])
 	})
 	end()
 }
