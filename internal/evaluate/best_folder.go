@@ -71,8 +71,9 @@ func (c *contest) deliver(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if c.choice.Chosen == job.BestQuicker || c.choice.Chosen == job.BestInt8 {
-		if err := c.final.In(to).WriteStored(ctx, cascade.VariantFile, cascade.Variant{Version: cascade.Version, Model: c.choice.Chosen}); err != nil {
+	variants := map[string]cascade.Variant{job.BestQuicker: {Version: cascade.Version, Model: cascade.Quicker}, job.BestInt8: c.final.Int8Variant()}
+	if v, ok := variants[c.choice.Chosen]; ok {
+		if err := c.final.In(to).WriteStored(ctx, cascade.VariantFile, v); err != nil {
 			return err
 		}
 	}

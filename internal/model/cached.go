@@ -88,7 +88,8 @@ func (m *Model) Identity() any {
 		MaxPixels int             // a cache hit must not let an image pass that would be refused
 		Rescales  bool            `json:",omitempty"`
 		Detector  yolo.Convention `json:",omitzero"`
-	}{cmp.Or(m.base, m.Digest), m.Config.Config, m.view.Config(), m.Int8 || m.variant == cascade.Int8, max(m.MaxPixels, augment.MaxPixels), m.rescales, native}
+		Rough     bool            `json:",omitempty"`
+	}{cmp.Or(m.base, m.Digest), m.Config.Config, m.view.Config(), m.Int8 || m.variant.Model == cascade.Int8, max(m.MaxPixels, augment.MaxPixels), m.rescales, native, m.variant.Rough}
 }
 
 // cacheKeys name an encoded image in the cache. Most images have the same pixels in every decoding, and are kept under the common key: so an image

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"pupil/augment"
+	"pupil/internal/learn/cascade"
 	"pupil/internal/learn/featurecache"
 	"pupil/internal/learn/stored"
 	"pupil/internal/net/graph"
@@ -38,7 +39,7 @@ type Model struct {
 	// Int8 computes in int8 and int16; see nn.FreezeConfig.Quantized. It is set before the model is used. Some models are Quantized regardless.
 	Int8 bool
 
-	variant string // as the folder's cascade.VariantFile names it; "": it has none
+	variant cascade.Variant // from the folder's cascade.VariantFile, if it has one
 
 	// Cache keeps what Stream computes, if the network is costly and has a Digest; nil: nothing is kept. It is set before the model is used.
 	Cache *featurecache.Cache
@@ -160,7 +161,7 @@ func NewModel(n *nn.Network, s *graph.State, c nn.ModelConfig) (*Model, error) {
 	}
 	m.frozen = sync.OnceValues(func() (*nn.Frozen, error) {
 		m.settled.Store(true)
-		return m.Network.FreezeAsTrained(m.State, m.Config, infer.FreezeConfig{Quantized: m.Quantized(), Rough: m.halves})
+		return m.Network.FreezeAsTrained(m.State, m.Config, infer.FreezeConfig{Quantized: m.Quantized(), Rough: m.Rough()})
 	})
 	m.halved = sync.OnceValues(m.halve)
 	return m, nil

@@ -215,7 +215,7 @@ func costs(old, updated *Entrant) (was, is Cost, err error) {
 // work lists what the time of a model depends on.
 func (e *Entrant) work() []any {
 	c := e.Model.Config
-	return []any{c.Config, c.Resize, c.Aspect, e.Model.Quantized(), e.Model.State.Ranges == nil, e.byQuick, e.byTeacher}
+	return []any{c.Config, c.Resize, c.Aspect, e.Model.Quantized(), e.Model.Rough(), e.Model.State.Ranges == nil, e.byQuick, e.byTeacher}
 }
 
 func (e *Entrant) cost() (Cost, error) {

@@ -9,7 +9,7 @@ import (
 // The models that differ from a run's own only in how they run.
 const (
 	Quicker = "quicker" // Its quick student passes fewer images on than is safe for every class.
-	Int8    = "int8"    // It computes in integers, as any model does with --int8.
+	Int8    = "int8"    // It computes in integers.
 )
 
 // VariantFile marks the folder of such a model.
@@ -19,6 +19,7 @@ const VariantFile = "variant.json"
 type Variant struct {
 	Version int    `json:"version"`
 	Model   string `json:"model"`
+	Rough   bool   `json:"rough,omitempty"` // An Int8 model computes as a quick student does, and not as any model does with --int8.
 }
 
 // DecodeVariant reads a VariantFile.
