@@ -95,10 +95,10 @@ short:
 
 # The users' scale. PyTorch's step is the seconds that it takes on the machine of the speeds, and is what is timed here.
 long:
-  - {kind: whole set, name: cats, train: "@cats/train", test: cats/test, pytorch: &usual {size: 224, frozen: 3, step: 0.51}, timed: true}
-  - {kind: whole set, name: waste, train: "@trash/train", test: trash/test, pytorch: *usual}
+  - {kind: whole set, name: cats, train: "@cats/train", test: cats/test, pytorch: &usual {size: 224, frozen: 3, step: 0.51}, smaller: &fewer {160: 0.36, 128: 0.26}, timed: true}
+  - {kind: whole set, name: waste, train: "@trash/train", test: trash/test, pytorch: *usual, smaller: *fewer}
   - {kind: whole set, name: tiles, train: *tiles, test: tiles/test, judged: AUC, pytorch: {size: 320, frozen: 1, whole: true, step: 1.55}, timed: true}
   - {kind: whole set, name: tiles with a recall, train: '@tiles/train --groups (T\d+)_ --min-recall defective=0.8', test: tiles/test, judged: AUC}
-  - {kind: whole set, name: groceries, train: "@grocery/train", test: grocery/test, pytorch: *usual, apart: true}
-  - {kind: whole set, name: skin by lesion, train: *skin, test: skin/vidir_modern/test, judged: mean recall, pytorch: *usual, apart: true}
-  - {kind: whole set, name: flowers, train: "@flowers102/train", test: flowers102/valid, pytorch: *usual, apart: true}
+  - {kind: whole set, name: groceries, train: "@grocery/train", test: grocery/test, pytorch: *usual, smaller: *fewer, apart: true}
+  - {kind: whole set, name: skin by lesion, train: *skin, test: skin/vidir_modern/test, judged: mean recall, pytorch: *usual, smaller: *fewer, apart: true}
+  - {kind: whole set, name: flowers, train: "@flowers102/train", test: flowers102/valid, pytorch: *usual, smaller: *fewer, apart: true}

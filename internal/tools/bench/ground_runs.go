@@ -38,6 +38,7 @@ type runSituation struct {
 	First, Train string            // the arguments of train; with a First, Train has those of update
 	Ways         map[string]string // those of train too; "..." stands for Train
 	PyTorch      peerSettings
+	Smaller      map[int]float64 // PyTorch also tries these sizes, whose steps take so many seconds.
 	Test         string
 	Judged       string  // byMeanRecall, byAUC, or "" for the task's usual score
 	Span         float64 // of a number, whose score is the share of this that its mean error leaves
@@ -52,6 +53,21 @@ type peerSettings struct {
 	Step         float64 // seconds
 }
 
+// peerAt names the way of PyTorch at one of the smaller sizes.
+func peerAt(size int) string { return fmt.Sprint(inPyTorch, " at ", size) }
+
+// peers returns the settings of each way that PyTorch takes.
+func (r runSituation) peers() map[string]peerSettings {
+	all := map[string]peerSettings{}
+	if r.PyTorch.Step > 0 {
+		all[inPyTorch] = r.PyTorch
+	}
+	for size, step := range r.Smaller {
+		all[peerAt(size)] = peerSettings{size, r.PyTorch.Frozen, r.PyTorch.Whole, step}
+	}
+	return all
+}
+
 func (r runSituation) situation() situation { return situation{r.Kind, r.Name, r.Apart} }
 
 // ways returns the names of its ways, the default first.
@@ -60,15 +76,15 @@ func (r runSituation) ways() []string {
 	if r.First != "" {
 		all = append(all, oldStudent)
 	}
-	if all = append(all, slices.Sorted(maps.Keys(r.Ways))...); r.PyTorch.Step > 0 {
-		all = append(all, inPyTorch)
-	}
-	return all
+	return slices.Concat(all, slices.Sorted(maps.Keys(r.Ways)), slices.Sorted(maps.Keys(r.peers())))
 }
 
 // words returns the arguments of a way.
 func (r runSituation) words(way string) []string {
-	line := map[string]string{byDefault: r.Train, inPyTorch: r.Train, oldStudent: r.First}[way] + strings.Replace(r.Ways[way], "...", r.Train, 1)
+	if strings.HasPrefix(way, inPyTorch) {
+		way = byDefault
+	}
+	line := map[string]string{byDefault: r.Train, oldStudent: r.First}[way] + strings.Replace(r.Ways[way], "...", r.Train, 1)
 	return strings.Fields(line)
 }
 
@@ -84,11 +100,10 @@ func (s situations) identify(words []string, minutes float64, seed int) string {
 // setup returns a checksum of all that decides an attempt's score but the programs.
 func (s situations) setup(r runSituation, way string, seed int) string {
 	parts := []any{s.identify(r.words(way), r.minutes, seed), r.Test, s.Folders[r.Test], r.Judged, r.Span}
-	switch way {
-	case byDefault:
+	if way == byDefault {
 		parts = append(parts, s.identify(r.words(oldStudent), r.minutes, seed))
-	case inPyTorch:
-		parts = append(parts, r.PyTorch, usualRate)
+	} else if peer, ok := r.peers()[way]; ok {
+		parts = append(parts, peer, usualRate)
 	}
 	return checksum(parts...)
 }
@@ -176,7 +191,7 @@ func (g *ground) tryRun(ctx context.Context, r runSituation, a *attempt) error {
 	switch {
 	case a.Way == teachersHead:
 		return g.tryHead(ctx, r, a, test)
-	case a.Way == inPyTorch:
+	case strings.HasPrefix(a.Way, inPyTorch):
 		return g.tryPyTorch(ctx, r, a, test)
 	case a.Way != byDefault || r.First == "":
 		folder, t, err = g.train(ctx, r.words(a.Way), r.minutes, a.Seed)
@@ -250,16 +265,17 @@ func (g *ground) tryHead(ctx context.Context, r runSituation, a *attempt, test s
 // tryPyTorch fine-tunes the default's network for as many steps as fit into the minutes, and fills in the attempt.
 func (g *ground) tryPyTorch(ctx context.Context, r runSituation, a *attempt, test string) error {
 	const starting = 15 // seconds to import PyTorch and decode the images
-	peer, err := g.fineTuneIn(ctx, r, test, a.Seed, int((60*r.minutes-starting)/r.PyTorch.Step))
+	p := r.peers()[a.Way]
+	peer, err := g.fineTuneIn(ctx, r, p, test, a.Seed, int((60*r.minutes-starting)/p.Step))
 	if err == nil {
-		a.Pixels, a.Steps = r.PyTorch.Size, peer.Steps
+		a.Pixels, a.Steps = p.Size, peer.Steps
 		r.judge(a, peer.testAnswers)
 	}
 	return err
 }
 
 // fineTuneIn lets PyTorch learn all images of a situation, from the weights that Pupil starts with.
-func (g *ground) fineTuneIn(ctx context.Context, r runSituation, test string, seed, steps int) (fineTuning, error) {
+func (g *ground) fineTuneIn(ctx context.Context, r runSituation, p peerSettings, test string, seed, steps int) (fineTuning, error) {
 	args, err := g.expand(r.words(inPyTorch))
 	if err == nil {
 		err = g.peers.findPython(ctx)
@@ -267,7 +283,6 @@ func (g *ground) fineTuneIn(ctx context.Context, r runSituation, test string, se
 	if err != nil {
 		return fineTuning{}, err
 	}
-	p := r.PyTorch
 	return g.peers.fineTune(ctx, fineTune{
 		Train: args[0], Test: test, Weights: stock.LargeStudent.Name,
 		Size: p.Size, Frozen: p.Frozen, Whole: p.Whole, Balanced: r.Judged != "", Rate: usualRate, Seed: seed, Steps: steps,

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"os"
 	"path/filepath"
@@ -25,18 +26,21 @@ func (g *ground) checkSpeeds(ctx context.Context) error {
 		if !r.Timed {
 			continue
 		}
-		time := g.timeDefault
-		if r.PyTorch.Step > 0 {
-			time = g.timePyTorch
+		ways := slices.Sorted(maps.Keys(r.peers()))
+		time := g.timePyTorch
+		if ways == nil {
+			ways, time = []string{byDefault}, g.timeDefault
 		}
-		factor, err := time(ctx, r)
-		if missing(r.situation(), err) {
-			continue
-		} else if err != nil {
-			return fmt.Errorf("%v: %w", r.situation(), err)
+		for _, way := range ways {
+			factor, err := time(ctx, r, way)
+			if missing(r.situation(), err) {
+				break
+			} else if err != nil {
+				return fmt.Errorf("%v: %w", r.situation(), err)
+			}
+			fmt.Printf("| %v, %s | %.2f |\n", r.situation(), way, factor)
+			factors = append(factors, factor)
 		}
-		fmt.Printf("| %v | %.2f |\n", r.situation(), factor)
-		factors = append(factors, factor)
 	}
 	if len(factors) == 0 {
 		return errors.New("no situation that is timed could be tried")
@@ -48,8 +52,8 @@ func (g *ground) checkSpeeds(ctx context.Context) error {
 }
 
 // timeDefault returns the share of its minutes that a situation's default takes, with an empty feature cache.
-func (g *ground) timeDefault(ctx context.Context, r runSituation) (float64, error) {
-	args, err := g.expand(r.words(byDefault))
+func (g *ground) timeDefault(ctx context.Context, r runSituation, way string) (float64, error) {
+	args, err := g.expand(r.words(way))
 	if err != nil {
 		return 0, err
 	}
@@ -63,12 +67,13 @@ func (g *ground) timeDefault(ctx context.Context, r runSituation) (float64, erro
 }
 
 // timePyTorch returns the seconds of PyTorch's step over those that a situation gives it.
-func (g *ground) timePyTorch(ctx context.Context, r runSituation) (float64, error) {
+func (g *ground) timePyTorch(ctx context.Context, r runSituation, way string) (float64, error) {
 	const seconds = 20
 	test, err := g.folder(r.Test)
 	if err != nil {
 		return 0, err
 	}
-	peer, err := g.fineTuneIn(ctx, r, test, 1, int(seconds/r.PyTorch.Step))
-	return peer.Step / r.PyTorch.Step, err
+	p := r.peers()[way]
+	peer, err := g.fineTuneIn(ctx, r, p, test, 1, int(seconds/p.Step))
+	return peer.Step / p.Step, err
 }
