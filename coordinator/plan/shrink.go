@@ -49,7 +49,7 @@ func (v *surveyor) considerShrinking(ctx context.Context) (err error) {
 			return usage.Errorf("--shrink: %w; without --shrink, a new student learns from the teacher", err)
 		}
 	case !v.Faces || v.Small || v.Start == None:
-	case v.start != nil && v.start.Architecture == arch.ONNX:
+	case v.start != nil && (v.start.Architecture == arch.ONNX || v.start.Widths != ""):
 		v.replaces, err = shrinker.SameSpace(ctx, v.Start, v.work.place(teacher))
 	case v.start != nil:
 	case teacher.MultiplyAdds > threshold.HeavyTeacher:

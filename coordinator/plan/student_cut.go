@@ -25,8 +25,10 @@ func (p planner) cutToLimit(ctx context.Context, d draft, whole *recipe.Model, c
 	}
 	size, n := limits{megabytes: p.MaxMegabytes}, c.network
 	n.Size = leastInput
-	percent, c, err := size.largest(1, 99, func(percent int) (_ dryrun.Student, err error) {
-		n.Widths, err = surveyed.Widths(float64(percent) / 100)
+	percent, c, err := size.largest(1, 99, func(percent int) (dryrun.Student, error) {
+		surveyed.KeepWeights(float64(percent) / 100)
+		cut, err := surveyed.Sketch(1)
+		n.Widths = cut.Widths
 		return n, err
 	})
 	if err != nil {
@@ -34,9 +36,8 @@ func (p planner) cutToLimit(ctx context.Context, d draft, whole *recipe.Model, c
 	} else if !size.allow(c) {
 		return nil, c, usage.Errorf("--max-mb %g is too low: the deepest cut needs --max-mb %g", p.MaxMegabytes, roundUp(c.megabytes))
 	}
-	save := func(ctx context.Context, to storage.Bucket) error {
-		return surveyed.Save(ctx, float64(percent)/100, to)
-	}
+	surveyed.KeepWeights(float64(percent) / 100)
+	save := func(ctx context.Context, to storage.Bucket) error { return surveyed.Save(ctx, 1, to) }
 	if err := errors.Join(p.work.write(ctx, cutFolder, save), p.work.writeHistory(ctx, cutFolder, p.models.history(whole))); err != nil {
 		return nil, c, err
 	}

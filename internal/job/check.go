@@ -52,6 +52,9 @@ func (d *decoder) check(s *Spec) {
 	if d.ok("plateau.patience", "student.integer") && s.Plateau.Patience > 0 && s.Student.Integer > 0 {
 		d.fault("plateau.patience", "is %d, which could end the run before student.integer begins to round; use cooldown instead", s.Plateau.Patience)
 	}
+	if t := s.Teacher; t != nil && t.Coarse && !t.Quantized && d.ok("teacher.quantized") {
+		d.fault("teacher.coarse", "needs teacher.quantized; set that, or remove this key")
+	}
 	if s.Student.Replaces && d.ok("teacher", "student.projection") && d.okTerms(s, "features") &&
 		(s.Teacher == nil || s.taughtByFile() || s.FitsHead() || s.Student.Projection || !s.Uses(FeaturesPooled)) {
 		d.fault("student.replaces", "needs a teacher network without teacher.head, a loss term on pooled features, and student.projection: false; "+

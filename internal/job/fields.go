@@ -149,6 +149,11 @@ func networkFields() []Field {
 				"--int8` measures the error.",
 		},
 		{
+			Path: "teacher.coarse", Type: TypeBoolean, Default: "false",
+			Meaning: "A quantized transformer sees the augmented views in [coarser integers](benchmarks.md#teachers), which is faster with VNNI. " +
+				"The plain views, which its head is fitted to, do not change.",
+		},
+		{
 			Path: "teacher.int8", Type: TypeBoolean, Default: "false",
 			Meaning: "Deprecated: use teacher.quantized, which is far more accurate and takes precedence.",
 		},

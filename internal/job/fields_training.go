@@ -213,6 +213,10 @@ func optimizerFields() []Field {
 				"It suits [folded weights](shrink.md#how-it-learns), at a rate near 0.03. Without `student.replaces`, the heads get 0.2 times the rate.",
 		},
 		{
+			Path: "optimizer.dense", Type: TypeBoolean, Default: "false",
+			Meaning: "Muon also takes the dense layers, which it otherwise leaves to AdamW. A new classifier then grows about ten times as fast.",
+		},
+		{
 			Path: "optimizer.clip_norm", Type: TypeNumber, Default: "0", Bounds: atLeast(0),
 			Meaning: "Maximum global gradient norm. 0 disables clipping.",
 		},

@@ -76,6 +76,7 @@ type Teacher struct {
 	Size     int    `yaml:"size" json:"size,omitempty"` // input height and width in pixels; 0: the model's, else the student's
 
 	Quantized bool `yaml:"quantized" json:"quantized,omitempty"` // it computes in int8 and int16
+	Coarse    bool `yaml:"coarse" json:"coarse,omitempty"`       // The integers are coarser for the views that only the student learns from.
 
 	Head    Head   `yaml:"head" json:"head,omitzero"`
 	Second  Second `yaml:"second" json:"second,omitzero"`
@@ -379,6 +380,7 @@ type Optimizer struct {
 
 	LayerDecay float64 `yaml:"layer_decay" json:"layer_decay,omitempty"` // the first trained layer's share of the learning rate; 0: all of it
 	Relative   bool    `yaml:"relative" json:"relative,omitempty"`       // each tensor's rate follows the scale of its initial values
+	Dense      bool    `yaml:"dense" json:"dense,omitempty"`             // Muon also takes the dense layers.
 }
 
 // Schedule is the factor on the learning rate.

@@ -89,7 +89,11 @@ func (m *Model) Identity() any {
 		Rescales  bool            `json:",omitempty"`
 		Detector  yolo.Convention `json:",omitzero"`
 		Rough     bool            `json:",omitempty"`
-	}{cmp.Or(m.base, m.Digest), m.Config.Config, m.view.Config(), m.Int8 || m.variant.Model == cascade.Int8, max(m.MaxPixels, augment.MaxPixels), m.rescales, native, m.variant.Rough}
+		Coarse    bool            `json:",omitempty"`
+	}{
+		cmp.Or(m.base, m.Digest), m.Config.Config, m.view.Config(), m.Int8 || m.variant.Model == cascade.Int8, max(m.MaxPixels, augment.MaxPixels),
+		m.rescales, native, m.variant.Rough, m.Coarse,
+	}
 }
 
 // cacheKeys name an encoded image in the cache. Most images have the same pixels in every decoding, and are kept under the common key: so an image

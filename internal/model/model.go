@@ -39,6 +39,9 @@ type Model struct {
 	// Int8 computes in int8 and int16; see nn.FreezeConfig.Quantized. It is set before the model is used. Some models are Quantized regardless.
 	Int8 bool
 
+	// Coarse makes those integers coarser in a transformer; see infer.FreezeConfig.Coarse. It is set before the model is used.
+	Coarse bool
+
 	variant cascade.Variant // from the folder's cascade.VariantFile, if it has one
 
 	// Cache keeps what Stream computes, if the network is costly and has a Digest; nil: nothing is kept. It is set before the model is used.
@@ -161,7 +164,7 @@ func NewModel(n *nn.Network, s *graph.State, c nn.ModelConfig) (*Model, error) {
 	}
 	m.frozen = sync.OnceValues(func() (*nn.Frozen, error) {
 		m.settled.Store(true)
-		return m.Network.FreezeAsTrained(m.State, m.Config, infer.FreezeConfig{Quantized: m.Quantized(), Rough: m.Rough()})
+		return m.Network.FreezeAsTrained(m.State, m.Config, infer.FreezeConfig{Quantized: m.Quantized(), Coarse: m.Coarse, Rough: m.Rough()})
 	})
 	m.halved = sync.OnceValues(m.halve)
 	return m, nil

@@ -3,6 +3,7 @@ package model
 import (
 	"sync"
 
+	"pupil/internal/net/infer"
 	"pupil/internal/net/nn"
 	"pupil/internal/zoo/weights"
 )
@@ -10,8 +11,8 @@ import (
 // Teaching is what a job says about the network that is its teacher.
 type Teaching struct {
 	Digest string
-	Source *weights.Model                      // as it was found; may be nil
-	Pack   func(int8 bool) (*nn.Frozen, error) // prepares the network for inference, or finds it prepared
+	Source *weights.Model                               // as it was found; may be nil
+	Pack   func(infer.FreezeConfig) (*nn.Frozen, error) // prepares the network for inference, or finds it prepared
 
 	// These concern a detector. The flags are the keys of the job's teacher.head.
 	Rescale, Native, Crowds bool
@@ -33,7 +34,7 @@ func (m *Model) Teach(t Teaching) error {
 		if m.settled.Store(true); m.Network != network { // it was resized
 			return unshared()
 		}
-		return t.Pack(m.Int8)
+		return t.Pack(infer.FreezeConfig{Quantized: m.Int8, Coarse: m.Coarse})
 	})
 	if !m.FindsOwn() || !t.Crowds {
 		return nil

@@ -33,6 +33,7 @@ type Extractor struct {
 	job     *setup.Job
 	threads int
 	teacher *model.Model
+	viewer  *model.Model // It is the teacher as it sees augmented views.
 	data    *dataset.Dataset
 	bucket  storage.Bucket
 	store   *stored.Pass[int] // by the images' numbers; nil if the teacher is a file
@@ -65,6 +66,12 @@ func newExtractor(ctx context.Context, j *setup.Job, threads int, cache *feature
 	x = &Extractor{job: j, threads: threads, bucket: bucket}
 	if x.teacher, err = CachedTeacher(j, cache); err != nil {
 		return nil, err
+	}
+	if x.viewer = x.teacher; j.Spec.Teacher.Coarse {
+		if x.viewer, err = CachedTeacher(j, cache); err != nil {
+			return nil, err
+		}
+		x.viewer.Coarse = true
 	}
 	if x.words, err = wordsOf(j); err != nil {
 		return nil, err

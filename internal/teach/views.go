@@ -32,7 +32,7 @@ func (x *Extractor) openViews() (s *viewPass, err error) {
 	if s.pipeline, err = x.job.TeacherView(); err != nil {
 		return nil, err
 	}
-	s.function, s.Key, s.Compute = []any{x.teacher.Identity(), s.pipeline.Config(), x.data.Decoding()}, x.job.Stored.Key, s.recallOrSee
+	s.function, s.Key, s.Compute = []any{x.viewer.Identity(), s.pipeline.Config(), x.data.Decoding()}, x.job.Stored.Key, s.recallOrSee
 	s.Store, err = feature.NewStore(x.bucket, s.function, x.layout())
 	return s, err
 }
@@ -62,8 +62,8 @@ func (x *Extractor) ViewWriter() (viewset.Writer, error) {
 // recallOrSee takes the features of some views from the user's cache, or else from the teacher.
 func (s *viewPass) recallOrSee(ctx context.Context, views []viewset.View, add stored.Add[viewset.View]) error {
 	var cache *featurecache.Vectors
-	if s.from.teacher.WorthCaching() {
-		cache = s.from.teacher.Cache.Open(ctx, s.function, s.from.layout())
+	if s.from.viewer.WorthCaching() {
+		cache = s.from.viewer.Cache.Open(ctx, s.function, s.from.layout())
 		defer cache.Flush(ctx)
 	}
 	name := func(v viewset.View) []byte { return binary.BigEndian.AppendUint64(nil, s.Key(v)) }
@@ -104,7 +104,7 @@ func (s *viewPass) see(ctx context.Context, views []viewset.View, add stored.Add
 
 // run puts some views through the teacher, one batch after the other. It leaves out the views of broken images that the job skips.
 func (s *viewPass) run(ctx context.Context, views []viewset.View, threads int, add stored.Add[viewset.View]) error {
-	runner, err := s.from.teacher.NewRunner(extractBatch)
+	runner, err := s.from.viewer.NewRunner(extractBatch)
 	if err != nil {
 		return err
 	}
@@ -161,7 +161,7 @@ func (s *viewPass) decode(ctx context.Context, image int) (*augment.Image, error
 	if err != nil {
 		return nil, err
 	}
-	switch img, _, err := s.from.teacher.DecodeImage(data, j.Data.Decoding()); {
+	switch img, _, err := s.from.viewer.DecodeImage(data, j.Data.Decoding()); {
 	case err == nil:
 		return img, nil
 	case j.Spec.Dataset.Broken == job.BrokenSkip:

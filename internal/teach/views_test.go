@@ -2,6 +2,7 @@ package teach_test
 
 import (
 	"bytes"
+	"fmt"
 	"image"
 	"image/color"
 	"image/png"
@@ -9,6 +10,7 @@ import (
 
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/viewset"
+	"pupil/internal/kernel"
 	"pupil/internal/teach"
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testmodel"
@@ -78,5 +80,32 @@ func TestStoredViewsAreThoseOfTheAugmentedImages(t *testing.T) {
 	}
 	if augmented < 8 {
 		t.Errorf("only %d views are augmented", augmented)
+	}
+}
+
+// TestCoarseIntegersChangeOnlyAugmentedViews runs both jobs on one store, so that neither may take the other's features.
+func TestCoarseIntegersChangeOnlyAugmentedViews(t *testing.T) {
+	o, teacher := lopsided(t), testmodel.Folder(t, "dinov2")
+	features := func(coarse bool) map[viewset.View][]float32 {
+		section := fmt.Sprintf("teacher: {model: %q, once: true, store: features, quantized: true, coarse: %t}", teacher, coarse)
+		j := o.job(t, "dataset: {train: train}", student, section, "views: {stored: true, repeat: 3, teacher: {flip: 1}}")
+		x, err := teach.NewExtractor(t.Context(), j, 2, nil)
+		check(t, err)
+		read, err := x.ViewReader(t.Context(), nil, nil)
+		check(t, err)
+		all := map[viewset.View][]float32{}
+		for i := range 4 * 3 {
+			view := j.Stored.At(i/3, i%3)
+			all[view], _, err = read(t.Context(), []viewset.View{view})
+			check(t, err)
+		}
+		return all
+	}
+	fine, coarse := features(false), features(true)
+	for view, want := range fine {
+		same := view.Plain() || kernel.Class() == "generic"
+		if off := testmodel.Distance(coarse[view], want); !(off < 0.1) || (off == 0) != same {
+			t.Errorf("the features of %+v change by %g", view, off)
+		}
 	}
 }

@@ -40,7 +40,7 @@ func optimizerOf(j *setup.Job, initial []float32) (optim.Optimizer, error) {
 		} else if o.Relative {
 			group.Factor = cmp.Or(group.Factor, 1) * relativeFactor(initial[p.Offset:][:p.Len], p.Len/p.Shape[0])
 		}
-		if len(p.Shape) == 4 && p.Shape[1] > 1 {
+		if (len(p.Shape) == 4 || len(p.Shape) == 2 && o.Dense) && p.Shape[1] > 1 {
 			group.Columns = p.Shape[0]
 		}
 		groups = append(groups, group)

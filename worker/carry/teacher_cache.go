@@ -62,7 +62,8 @@ func taught(j *setup.Job) (teachercache.Identity, teachercache.Shape, error) {
 		grid, width = j.Student.Grid(), j.Teacher.Width(graph.FeatureMap)
 	}
 	return teachercache.Identity{
-		Teacher: j.TeacherDigest, Direct: freeze.Direct, Int8: freeze.Int8, Quantized: freeze.Quantized, Grid: grid, Dataset: j.Refit.Digest(j.Data.Digest()), Broken: j.Spec.Dataset.Broken,
+		Teacher: j.TeacherDigest, Direct: freeze.Direct, Int8: freeze.Int8, Quantized: freeze.Quantized, Coarse: freeze.Coarse, Grid: grid,
+		Dataset: j.Refit.Digest(j.Data.Digest()), Broken: j.Spec.Dataset.Broken,
 		Channels: j.Channels(), Background: j.Views.Background(), View: j.Views.Teacher().Config(),
 		Mix: j.Spec.Views.Mix, Seed: o.Seed, Batch: o.Batch, Lanes: o.Lanes, Chunk: o.Chunk, Kernel: kernel.Class(), Executable: executable,
 	}, teachercache.Shape{Images: o.Batch / o.Lanes, Pooled: max(grid*grid, 1) * width, Logits: j.TeacherConfig.Outputs}, nil

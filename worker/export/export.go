@@ -161,7 +161,7 @@ func (c *Config) metadata() map[string]string {
 	if c.Model.Resize > 0 {
 		m["image.resize"] = strconv.Itoa(c.Model.Resize)
 	}
-	if c.Model.Rounded && c.Model.Listing != "" {
+	if c.Model.Rounded {
 		m["image.rounded"] = "true"
 	}
 	if c.Model.Crop != "" {

@@ -29,6 +29,7 @@ type Identity struct {
 	Direct     bool           // nn.FreezeConfig
 	Int8       bool           // likewise
 	Quantized  bool           // likewise
+	Coarse     bool           // likewise
 	Grid       int            // side of the grid over which its feature map is pooled; 0: over all of it
 	Dataset    string         // digest
 	Broken     string         // what is done with an image that cannot be decoded

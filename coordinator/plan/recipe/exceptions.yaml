@@ -74,5 +74,6 @@ when: [the student was cut for a chip]
 optimizer.name: muon # repairs the cut sooner than AdamW
 optimizer.learning_rate: 0.02 # the peak, between warm-up and decay
 optimizer.relative: true # that rate is relative to the scale of each layer's weights
+optimizer.dense: true # the new classifier learns too slowly with AdamW
 optimizer.weight_decay: 0 # the weights are to stay near the pretrained ones
 optimizer.layer_decay: null

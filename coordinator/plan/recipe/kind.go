@@ -15,7 +15,8 @@ type brief struct {
 	dense     bool // the student answers with a map: masks or boxes
 	live      bool // the teacher computes in the steps
 	fineTuned bool // a network for ImageNet learns labels or stored features: the default recipe
-	imported  bool // the student's layers are from ONNX or from the cut teacher, so its batch norms are folded into its weights
+	imported  bool // the student's layers are from ONNX, so its batch norms are folded into its weights
+	repairs   bool // the student is the cut teacher or was cut for a chip, so all its layers learn, at the size that the cut was made for
 	steady    bool // the student trains no batch norms, so small lanes cost it nothing
 	muon      bool // the default network learns classes on the classifier's ladder
 	yolox     bool // the student is a detector with heads of its own
@@ -43,7 +44,8 @@ func newBrief(w Requirements) brief {
 	b.live = w.Teacher != nil && !w.Head && !w.Stored()
 	b.fineTuned = !w.untrained() && s.Deep && !w.Faces && !b.live && (w.Teacher != nil || s.Stock || s.Tuned || b.dense)
 	b.imported = s != nil && s.Architecture == arch.ONNX
-	b.steady = b.fineTuned || b.imported
+	b.repairs = w.Replaces || b.cutForChip()
+	b.steady = b.fineTuned || b.imported || b.repairs
 	if b.dense {
 		b.forScenes()
 	} else {
@@ -102,10 +104,11 @@ func (w brief) solves() bool {
 
 // cutForChip reports whether the student, or the one that it continues, was cut to a budget.
 func (w brief) cutForChip() bool {
+	cut := w.imported || w.Start != nil && w.Start.Widths != "" && w.Start.Integer
 	if p := w.Previous; p != nil && p.Job != nil {
-		return w.imported && p.Job.Optimizer.Relative && !p.Job.Student.Replaces
+		return cut && p.Job.Optimizer.Relative && !p.Job.Student.Replaces
 	}
-	return w.Budgeted || w.imported && w.Start.Decoder > 0
+	return w.Budgeted || cut && w.Start.Decoder > 0
 }
 
 // comparesMaps reports whether the loss compares a live teacher's feature maps with the student's.

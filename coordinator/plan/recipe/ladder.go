@@ -8,7 +8,6 @@ import (
 	"pupil/coordinator/plan/threshold"
 	"pupil/internal/data/matters"
 	"pupil/internal/data/viewset"
-	"pupil/internal/net/arch"
 )
 
 // rung is a candidate for a job.
@@ -190,10 +189,10 @@ var untrained = []rung{
 func (w brief) imageLadder() []rung {
 	const faceSize = 112 // the input of the usual face networks, which an aligned face fills
 	switch s, side := w.Start, w.Pictures.Side; {
-	case w.imported && s.Deep && !w.Replaces && !w.Budgeted: // a cut network must repair all its layers, but another can save time on its first stages
-		return []rung{{architecture: arch.ONNX, width: 1, size: s.Size, epochs: 12}, {architecture: arch.ONNX, width: 1, size: s.Size, freeze: 3}}
-	case w.imported:
-		return []rung{{architecture: arch.ONNX, width: 1, size: s.Size}}
+	case w.imported && s.Deep && !w.repairs: // It can save time on its first stages.
+		return startingFrom(s, rung{size: s.Size, epochs: 12}, rung{size: s.Size, freeze: 3})
+	case w.imported || w.repairs:
+		return startingFrom(s, rung{size: s.Size})
 	case w.Faces: // no stage is frozen, since ImageNet says little about who a face belongs to
 		return startingFrom(s, rung{architecture: "resnet10", width: 0.5, size: faceSize})
 	case w.fineTuned && w.classifies():

@@ -98,7 +98,7 @@ func (r *Recipe) writeStudent() {
 	}
 	f.add("student.draft", !w.Faces && !w.Replaces, "it will read large photographs at a fraction of their size, which is much faster")
 	f.add("student.freeze", n.freeze, "number of early stages to freeze, which speeds up training")
-	f.add("student.freeze_norms", w.fineTuned && (!w.imported || w.pyramid > 0) && !w.yolox, "keep the pretrained batch norm statistics")
+	f.add("student.freeze_norms", (!w.imported && w.steady || w.fineTuned && w.pyramid > 0) && !w.yolox, "keep the pretrained batch norm statistics")
 	f.add("student.zero_classifier", w.classifiesByDefault() && w.Start.Stock, "the new last layer starts at zero, which spares the pretrained features")
 	if w.solves() {
 		f.set("student.solve", threshold.MostSolved, "images, at most, to which the last layer is fitted again in the end, at their full size")

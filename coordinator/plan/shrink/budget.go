@@ -1,7 +1,6 @@
 package shrink
 
 import (
-	"context"
 	"math"
 	"slices"
 
@@ -20,17 +19,6 @@ type Budget struct {
 	// Footprint returns the exact bytes that a cut needs, with its head and at the chip's size of image.
 	Footprint func(sketch *graph.Graph) (flash, ram int, err error)
 }
-
-// Allotment is a choice of cuts.
-type Allotment struct {
-	Damage float64 // about -ln of the cosine between the features before and after
-
-	survey *Survey
-	plan   plan
-}
-
-// Cut makes the cuts, as [Survey.Cut] does.
-func (a Allotment) Cut(ctx context.Context) (*graph.Graph, error) { return a.survey.cut(ctx, a.plan) }
 
 // Smallest returns the sketch of the deepest cut of a convolutional backbone. It needs no images.
 func Smallest(g *graph.Graph) *graph.Graph {

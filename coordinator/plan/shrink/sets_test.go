@@ -57,7 +57,7 @@ func TestDenseLayerOnAFlattenedMap(t *testing.T) {
 	for _, wasted := range []string{"first", "last"} {
 		g := withCopies(b, wasted)
 		s := must(shrink.Measure(t.Context(), g, images(g, 48, 1), shrink.Config{}))
-		cut := must(s.Cut(t.Context(), 0.5))
+		cut := must(must(s.Keep(0.5)).Cut(t.Context()))
 		if got := unexplained(g, cut); 2*weightsOf(t, cut) > weightsOf(t, g) || !(got < 0.2) {
 			t.Errorf("copies in %s: %d of %d weights miss %v of the variance", wasted, weightsOf(t, cut), weightsOf(t, g), got)
 		}
@@ -77,10 +77,10 @@ func TestSeveralFlattenedMaps(t *testing.T) {
 	b.Outputs[graph.Pooled] = linear(b, b.Op(graph.Op{Type: graph.Activate, Act: graph.ReLU, In: []int{x}}, b.Values[x]), "dense", 24, graph.HardSwish)
 	g := withCopies(b, "fine", "coarse")
 	s := must(shrink.Measure(t.Context(), g, images(g, 48, 1), shrink.Config{}))
-	if got := unexplained(g, must(s.Cut(t.Context(), 1))); !(got < 1e-6) {
+	if got := unexplained(g, must(must(s.Keep(1)).Cut(t.Context()))); !(got < 1e-6) {
 		t.Errorf("the whole network misses %v of the variance", got)
 	}
-	if cut := must(s.Cut(t.Context(), 0.3)); 3*weightsOf(t, cut) > weightsOf(t, g) || !(unexplained(g, cut) < 0.01) {
+	if cut := must(must(s.Keep(0.3)).Cut(t.Context())); 3*weightsOf(t, cut) > weightsOf(t, g) || !(unexplained(g, cut) < 0.01) {
 		t.Errorf("%d of %d weights miss %v of the variance", weightsOf(t, cut), weightsOf(t, g), unexplained(g, cut))
 	}
 }
@@ -93,7 +93,7 @@ func TestConcatenatedChannels(t *testing.T) {
 	b.Pool(conv(b, b.Conv(b.MaxPool(x, "pool", 2, 2), graph.Filter{Name: "each", Outputs: 131, Size: 1, Stride: 1, Depthwise: true}), "end", 16))
 	g := withCopies(b, "left", "right")
 	s := must(shrink.Measure(t.Context(), g, images(g, 48, 1), shrink.Config{}))
-	cut := must(s.Cut(t.Context(), s.Least()))
+	cut := must(must(s.Keep(s.Least())).Cut(t.Context()))
 	weightsOf(t, cut)
 	if got := unexplained(g, cut); cut.Values[x].C != 3+8+16+8 || !(got < 0.01) {
 		t.Errorf("%d channels miss %v of the variance", cut.Values[x].C, got)
@@ -107,7 +107,7 @@ func TestLimitOnWeightsCutsTheClassifier(t *testing.T) {
 	g := withCopies(b, "hidden")
 	s := must(shrink.Measure(t.Context(), g, images(g, 48, 1), shrink.Config{}))
 	s.Shed(4000)
-	cut := must(s.Cut(t.Context(), 1))
+	cut := must(must(s.Keep(1)).Cut(t.Context()))
 	if shed := weightsOf(t, g) - weightsOf(t, cut); shed < 4000 || shed > 4500 || unexplained(g, cut) != 0 {
 		t.Errorf("%d weights are gone, and the shapes are %v", shed, cut.Values)
 	}

@@ -102,41 +102,44 @@ func interleaved[T any](images []T) []T {
 // Least is the smallest share that the network can be cut to, rounded up to a hundredth.
 func (s *Survey) Least() float64 { return math.Ceil(100*s.share(s.smallest())) / 100 }
 
-// Shed makes Sketch and Cut remove at least so many weights at any share, or as many as they can.
+// Shed makes Keep remove at least so many weights at any share, or as many as it can.
 func (s *Survey) Shed(weights int) { s.shed = weights }
 
-// Sketch quickly returns a network with the shapes that Cut would give, to measure its size or speed. Its weights are not refitted.
-func (s *Survey) Sketch(share float64) (*graph.Graph, error) {
+// Keep chooses the cuts that leave at most a share of the network's multiply-adds.
+func (s *Survey) Keep(share float64) (Allotment, error) {
 	p, err := s.allot(share)
 	if err != nil {
-		return nil, err
+		return Allotment{}, err
 	}
-	return s.sketch(p), nil
+	return s.allotment(p), nil
 }
+
+// Allotment is a choice of cuts.
+type Allotment struct {
+	Damage float64 // about -ln of the cosine between the features before and after
+
+	survey *Survey
+	plan   plan
+}
+
+// Sketch quickly returns a network with the shapes that Cut would give, to measure its size or speed. Its weights are not refitted.
+func (a Allotment) Sketch() *graph.Graph { return a.survey.sketch(a.plan) }
 
 func (s *Survey) sketch(p plan) *graph.Graph { return s.finish(s.narrow(p), p) }
 
-// Cut returns the network with at most a share of its multiply-adds. The graph is folded and numbers its values as the teacher does. Its tensors are only
-// in its operations, and may share memory with the teacher's.
-func (s *Survey) Cut(ctx context.Context, share float64) (*graph.Graph, error) {
-	p, err := s.allot(share)
-	if err != nil {
-		return nil, err
+// Kept returns the teacher's channels that the cuts leave, by value.
+func (a Allotment) Kept() [][]int {
+	channels := make([][]int, len(a.survey.net.Values))
+	for v := range channels {
+		channels[v], _ = a.survey.channels(a.plan, v)
 	}
-	return s.cut(ctx, p)
+	return channels
 }
 
-// Kept returns the teacher's channels that a cut to some share leaves, by value.
-func (s *Survey) Kept(share float64) (channels [][]int, err error) {
-	p, err := s.allot(share)
-	for v := 0; v < len(s.net.Values) && err == nil; v++ {
-		kept, _ := s.channels(p, v)
-		channels = append(channels, kept)
-	}
-	return channels, err
-}
-
-func (s *Survey) cut(ctx context.Context, p plan) (*graph.Graph, error) {
+// Cut makes the cuts. The graph is folded and numbers its values as the teacher does. Its tensors are only in its operations, and may share memory with the
+// teacher's.
+func (a Allotment) Cut(ctx context.Context) (*graph.Graph, error) {
+	s, p := a.survey, a.plan
 	g := s.narrow(p)
 	if err := s.compensate(ctx, g, p); err != nil {
 		return nil, err

@@ -40,7 +40,7 @@ func TestFamilies(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := must(shrink.Measure(t.Context(), g, images(g, 43, 1), shrink.Config{Threads: 1}))
 			for _, share := range []float64{s.Least(), (1 + s.Least()) / 2} {
-				cut, sketch := must(s.Cut(t.Context(), share)), must(s.Sketch(share))
+				cut, sketch := must(must(s.Keep(share)).Cut(t.Context())), must(s.Keep(share)).Sketch()
 				if kept := float64(shrink.MultiplyAdds(cut)) / float64(shrink.MultiplyAdds(g)); kept > share || kept < 0.7*share { // one branch may be a large part of these networks
 					t.Errorf("a cut to %v keeps %v", share, kept)
 				}
@@ -52,7 +52,7 @@ func TestFamilies(t *testing.T) {
 					t.Errorf("a cut to %v misses %v of the variance, and %v without a refit", share, got, plain)
 				}
 			}
-			if got := unexplained(g, must(s.Cut(t.Context(), 1))); !(got < 1e-7) { // a layer on a flattened map sums in another order
+			if got := unexplained(g, must(must(s.Keep(1)).Cut(t.Context()))); !(got < 1e-7) { // a layer on a flattened map sums in another order
 				t.Errorf("the whole network misses %v of the variance", got)
 			}
 		})

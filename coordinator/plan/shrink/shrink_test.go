@@ -86,7 +86,7 @@ func wasteful() *graph.Graph {
 func Example() {
 	ctx, teacher := context.Background(), wasteful()
 	survey := must(shrink.Measure(ctx, teacher, images(teacher, 64, 1), shrink.Config{}))
-	student := must(survey.Cut(ctx, 0.43))
+	student := must(must(survey.Keep(0.43)).Cut(ctx))
 	for _, o := range student.Ops {
 		if o.Act != "" {
 			fmt.Println(o.Name, student.Values[o.Out].C)
@@ -103,8 +103,8 @@ func TestSameCutWithAnyThreads(t *testing.T) {
 	g := wasteful()
 	x := images(g, 64, 1)
 	one, three := must(shrink.Measure(t.Context(), g, x, shrink.Config{Threads: 1})), must(shrink.Measure(t.Context(), g, x, shrink.Config{Threads: 3}))
-	must(three.Cut(t.Context(), 0.6))
-	if !reflect.DeepEqual(must(one.Cut(t.Context(), 0.3)), must(three.Cut(t.Context(), 0.3))) {
+	must(must(three.Keep(0.6)).Cut(t.Context()))
+	if !reflect.DeepEqual(must(must(one.Keep(0.3)).Cut(t.Context())), must(must(three.Keep(0.3)).Cut(t.Context()))) {
 		t.Error("the cut depends on the threads, or on an earlier cut")
 	}
 	if !reflect.DeepEqual(g, wasteful()) || !slices.Equal(x, images(g, 64, 1)) {
@@ -116,7 +116,7 @@ func TestPoorImages(t *testing.T) {
 	g := wasteful()
 	one := images(g, 1, 1)
 	for name, x := range map[string][]float32{"one": one, "two": images(g, 2, 1), "equal": slices.Repeat(one, 9), "blank": make([]float32, 9*len(one))} {
-		cut := must(must(shrink.Measure(t.Context(), g, x, shrink.Config{})).Cut(t.Context(), 0.5))
+		cut := must(must(must(shrink.Measure(t.Context(), g, x, shrink.Config{})).Keep(0.5)).Cut(t.Context()))
 		if got := unexplained(g, cut); !(got < 2) || 2*shrink.MultiplyAdds(cut) > shrink.MultiplyAdds(g) {
 			t.Errorf("%s: the cut has %d multiply-adds, and misses %v of the variance", name, shrink.MultiplyAdds(cut), got)
 		}
@@ -142,7 +142,7 @@ func TestRefusals(t *testing.T) {
 	refused(err, "images of 8 x 8 x 3")
 	s := must(shrink.Measure(t.Context(), g, x, shrink.Config{}))
 	for share, want := range map[float64]string{0.09: "the least is 0.1", 0: "above 0", 50: "at most 1", math.NaN(): "above 0"} {
-		_, err := s.Cut(t.Context(), share)
+		_, err := s.Keep(share)
 		refused(err, want)
 	}
 }
@@ -159,7 +159,7 @@ func TestProgressAndCancellation(t *testing.T) {
 			ends += done / total
 		}})
 		if err == nil {
-			_, err = s.Cut(ctx, 0.5)
+			_, err = must(s.Keep(0.5)).Cut(ctx)
 		}
 		return calls, ends, err
 	}

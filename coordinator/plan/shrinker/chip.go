@@ -19,7 +19,6 @@ import (
 	"pupil/internal/task/scene"
 	"pupil/internal/task/tasks"
 	"pupil/internal/zoo/trained"
-	"pupil/internal/zoo/weights"
 	"pupil/storage"
 )
 
@@ -56,22 +55,19 @@ func (f *Fitted) Save(ctx context.Context, to storage.Bucket) error {
 // fitting is the search for a Chip's student.
 type fitting struct {
 	Chip
-	Network
+	*Network
 	heads nn.ModelConfig // the student without its backbone and its size
 }
 
 // Fit chooses the input and the cut of a network's backbone that use a budget best, by a sample of a dataset. If nothing fits, the error gives the least
 // budget that would do.
 func Fit(ctx context.Context, address string, c Chip, d *dataset.Dataset, progress func(done, total int)) (*Fitted, error) {
-	m, err := trained.Open(ctx, address, weights.Options{})
+	n, err := open(ctx, address, backbone)
 	if err != nil {
 		return nil, err
 	}
 	c.Flash, c.RAM = cmp.Or(c.Flash, math.MaxInt32), cmp.Or(c.RAM, math.MaxInt32)
-	f := &fitting{Chip: c}
-	if f.folded, err = m.Backbone(); err != nil {
-		return nil, usage.Mark(err)
-	}
+	f := &fitting{Chip: c, Network: n}
 	sides, err := f.chooseHeads()
 	if err != nil {
 		return nil, usage.Mark(err)
@@ -87,10 +83,10 @@ func Fit(ctx context.Context, address string, c Chip, d *dataset.Dataset, progre
 	if _, out.ESP32S3RAM, err = f.footprintOn(ESP32S3, g, side); err != nil {
 		return nil, err
 	}
-	if out.model, err = f.folded.WithGraph(g); err != nil {
+	if out.model, err = f.with(g, nil); err != nil {
 		return nil, err
 	}
-	out.Share = float64(len(out.model.State.Params)) / float64(len(f.folded.State.Params))
+	out.Share = float64(weightsOf(g)) / float64(len(f.folded.State.Params))
 	return out, out.model.Resize(side)
 }
 
@@ -160,12 +156,12 @@ func (f *fitting) footprint(backbone *graph.Graph, side int) (flash, ram int, er
 }
 
 func (f *fitting) footprintOn(chip string, backbone *graph.Graph, side int) (flash, ram int, err error) {
-	listed, _, err := arch.List(backbone, nil)
+	cut, err := f.design(backbone)
 	if err != nil {
 		return 0, 0, err
 	}
 	c := f.heads
-	c.Architecture, c.Width, c.Channels, c.Listing, c.Size = listed.Architecture, listed.Width, listed.Channels, listed.Listing, side
+	c.Architecture, c.Width, c.Widths, c.Channels, c.Listing, c.Size = cut.Architecture, cut.Width, cut.Widths, cut.Channels, cut.Listing, side
 	if chip == ESP32S3 {
 		return model.FootprintOnESP32S3(c)
 	}
@@ -176,21 +172,14 @@ func (f *fitting) footprintOn(chip string, backbone *graph.Graph, side int) (fla
 func (f *fitting) cut(ctx context.Context, sides []int, d *dataset.Dataset, progress func(done, total int)) (_ *graph.Graph, chosen int, _ error) {
 	largest, surveyed := sides[len(sides)-1], sides[0]
 	if flash, ram, err := f.footprint(f.bound(), largest); err != nil || flash <= f.Flash && ram <= f.RAM {
-		return f.bound(), largest, err
+		return f.bound().Fold(), largest, err
 	}
 	for _, side := range sides {
 		if side <= surveyedSide {
 			surveyed = side
 		}
 	}
-	if err := f.folded.Resize(surveyed); err != nil {
-		return nil, 0, err
-	}
-	images, labels, err := sampleByTask(ctx, f.folded, d)
-	if err != nil {
-		return nil, 0, err
-	}
-	if f.survey, err = shrink.Measure(ctx, f.bound(), images, shrink.Config{Backbone: true, Labels: labels, Progress: progress}); err != nil {
+	if err := f.measureByTask(ctx, d, surveyed, progress); err != nil {
 		return nil, 0, err
 	}
 	var best shrink.Allotment

@@ -13,9 +13,11 @@ import (
 	"pupil/coordinator/plan/shrink"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/subset"
+	"pupil/internal/base/usage"
 	"pupil/internal/data/dataset"
 	"pupil/internal/model"
 	"pupil/internal/model/inference"
+	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
 	"pupil/internal/teach/dryrun"
@@ -27,25 +29,51 @@ import (
 // surveyedSide is the size in pixels beyond which the survey of a backbone only takes longer.
 const surveyedSide = 160
 
+// part says how much of a network a student takes.
+type part int
+
+const (
+	whole      part = iota // The student takes the network's place, so its outputs stay.
+	beforeLast             // The student replaces the last layer.
+	backbone               // The student replaces all that follows the pooled features.
+)
+
 // Network is a trained network that can be trained further.
 type Network struct {
-	folded *trained.Model
-	survey *shrink.Survey // nil until Measure
-	names  map[int]string // by value: what the user's file calls the layers that have filters
+	folded  *trained.Model
+	builtIn *builtIn       // It is nil if a cut has to list its layers.
+	survey  *shrink.Survey // nil until Measure
+	names   map[int]string // by value: what the user's file calls the layers that have filters
 }
 
 // Open reads a network. Its error says why the network cannot be a student.
-func Open(ctx context.Context, address string) (*Network, error) {
+func Open(ctx context.Context, address string) (*Network, error) { return open(ctx, address, whole) }
+
+func open(ctx context.Context, address string, p part) (*Network, error) {
 	m, err := trained.Open(ctx, address, weights.Options{})
 	if err != nil {
 		return nil, err
 	}
 	m.Notes = nil
-	folded, err := m.Folded()
+	fold, n := m.Backbone, &Network{}
+	if p == whole {
+		fold = m.Folded
+	}
+	if n.folded, err = fold(); err != nil {
+		return nil, usage.Mark(err)
+	}
+	n.names = layerNames(m.Network.Graph(), n.folded.Network.Graph())
+	n.builtIn, err = asBuiltIn(m, p)
+	return n, err
+}
+
+// SurveyStart opens and measures a built-in network whose last layer a student will replace.
+func SurveyStart(ctx context.Context, address string, d *dataset.Dataset, progress func(done, total int)) (*Network, error) {
+	n, err := open(ctx, address, beforeLast)
 	if err != nil {
 		return nil, err
 	}
-	return &Network{folded: folded, names: layerNames(m.Network.Graph(), folded.Network.Graph())}, nil
+	return n, n.measureByTask(ctx, d, min(n.folded.Config.Size, surveyedSide), progress)
 }
 
 // layerNames pairs the layers of a network and of its folded form, from the last one back and for as long as their sizes agree.
@@ -82,7 +110,41 @@ func (n *Network) Measure(ctx context.Context, d *dataset.Dataset, progress func
 	return n.survey.Least(), nil
 }
 
+// measureByTask is Measure at some size, for a network that need not keep all its features. If enough of the images have classes, it minds only what tells
+// those apart.
+func (n *Network) measureByTask(ctx context.Context, d *dataset.Dataset, side int, progress func(done, total int)) error {
+	classes, err := d.Labels(ctx)
+	if err != nil {
+		return err
+	}
+	if err := n.folded.Resize(side); err != nil {
+		return err
+	}
+	numbers := subset.Where(len(classes), func(i int) bool { return classes[i] >= 0 })
+	byClass := len(numbers) >= shrink.Images && len(d.Manifest().Classes) > 1
+	if !byClass {
+		numbers = subset.All(d.Count())
+	}
+	images, labels, err := sample(ctx, n.folded, d, numbers)
+	if err != nil {
+		return err
+	} else if !byClass {
+		labels = nil
+	}
+	g := n.bound()
+	if n.builtIn != nil {
+		if g, err = n.builtIn.boundAt(side); err != nil {
+			return err
+		}
+	}
+	n.survey, err = shrink.Measure(ctx, g, images, shrink.Config{Backbone: true, Labels: labels, Progress: progress})
+	return err
+}
+
 func (n *Network) bound() *graph.Graph {
+	if n.builtIn != nil {
+		return n.builtIn.bound()
+	}
 	g := n.folded.Network.Graph().Bind(n.folded.State)
 	for i, o := range g.Ops {
 		g.Ops[i].Name = cmp.Or(n.names[o.Out], o.Name)
@@ -105,17 +167,16 @@ func (n *Network) Limit(megabytes float64) error {
 	return err
 }
 
-// sampleByTask is sample for a network that need not keep all its features. It returns labels only if enough of the images have classes.
-func sampleByTask(ctx context.Context, network *trained.Model, d *dataset.Dataset) (images []float32, labels []int, err error) {
-	classes, err := d.Labels(ctx)
-	if err != nil {
-		return nil, nil, err
+// KeepWeights makes the next cuts of a measured network leave at most a share of its weights, or as few as they can.
+func (n *Network) KeepWeights(share float64) {
+	n.survey.Shed(int((1 - share) * float64(weightsOf(n.bound()))))
+}
+
+func weightsOf(g *graph.Graph) (count int) {
+	for _, o := range g.Ops {
+		count += g.Outline(o).Parameters
 	}
-	if labelled := subset.Where(len(classes), func(i int) bool { return classes[i] >= 0 }); len(labelled) >= shrink.Images && len(d.Manifest().Classes) > 1 {
-		return sample(ctx, network, d, labelled)
-	}
-	images, _, err = sample(ctx, network, d, subset.All(d.Count()))
-	return images, nil, err
+	return count
 }
 
 // sample returns a network's inputs [images, size, size, channels] for an even sample of some images of a dataset, and their labels.
@@ -143,24 +204,42 @@ func sample(ctx context.Context, network *trained.Model, d *dataset.Dataset, num
 
 // Sketch returns the layers that a cut to some share would leave. It is far quicker than Save.
 func (n *Network) Sketch(share float64) (dryrun.Student, error) {
-	g, err := n.survey.Sketch(share)
+	a, err := n.survey.Keep(share)
 	if err != nil {
 		return dryrun.Student{}, err
 	}
-	m, err := n.folded.WithGraph(g)
-	if err != nil {
-		return dryrun.Student{}, err
+	c, err := n.design(a.Sketch())
+	return dryrun.Student(c), err
+}
+
+// design returns the architecture of a cut.
+func (n *Network) design(cut *graph.Graph) (arch.Config, error) {
+	if n.builtIn != nil {
+		return n.builtIn.design(cut), nil
 	}
-	return dryrun.Student(m.Config.Config), nil
+	c, _, err := arch.List(cut, n.folded.Network.Graph().Interface)
+	return c, err
+}
+
+// with returns the model of a cut, given the channels that it has kept of each value. A backbone needs none.
+func (n *Network) with(cut *graph.Graph, kept [][]int) (*trained.Model, error) {
+	if n.builtIn != nil {
+		return n.builtIn.with(cut, kept, n.folded.Config)
+	}
+	return n.folded.WithGraph(cut)
 }
 
 // Save cuts the network to at most a share of its multiply-adds, and writes the result as a model's folder.
 func (n *Network) Save(ctx context.Context, share float64, to storage.Bucket) error {
-	g, err := n.survey.Cut(ctx, share)
+	a, err := n.survey.Keep(share)
 	if err != nil {
 		return err
 	}
-	m, err := n.folded.WithGraph(g)
+	g, err := a.Cut(ctx)
+	if err != nil {
+		return err
+	}
+	m, err := n.with(g, a.Kept())
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"pupil/internal/job/wire"
+	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/nn"
 	"pupil/internal/zoo/trained"
@@ -19,7 +20,8 @@ type folded struct {
 	projection    []float32 // weights and bias, if the network was a student with a projection of the same width
 }
 
-// openFolded opens student.init, and completes the student's config with its layers and its preparation of images.
+// openFolded opens student.init, and completes the student's config with its layers and its preparation of images. A cut teacher of a built-in architecture
+// also passes these on, but is not folded.
 func (j *Job) openFolded(ctx context.Context) error {
 	s := j.Spec.Student
 	o, err := j.weightsOptions(ctx, s.InitSHA256, wire.InitFolder)
@@ -39,6 +41,10 @@ func (j *Job) openFolded(ctx context.Context) error {
 	}
 	f := &folded{}
 	switch {
+	case s.Architecture != arch.ONNX:
+		j.StudentConfig, err = (&folded{Model: m}).adapt(j.StudentConfig)
+		j.StudentConfig.Provenance = nil
+		return err
 	case j.StudentConfig.Decoder == 0:
 		f.Model, err = m.Folded()
 	case m.Config.Decoder > 0 && m.Config.Listing != "": // an earlier student of this kind, whose decoder goes on learning
@@ -81,7 +87,9 @@ func (f *folded) adapt(want nn.ModelConfig) (c nn.ModelConfig, err error) {
 		f.Notes = append(f.Notes, fmt.Sprintf("loaded all weights except the classifier's (%d outputs)", c.Outputs))
 	}
 	c.Outputs, c.Task, c.Classes, c.Landmarks = want.Outputs, want.Task, want.Classes, nil
-	c.Listing, err = c.Listing.WithClassifier(c.Outputs)
+	if c.Listing != "" {
+		c.Listing, err = c.Listing.WithClassifier(c.Outputs)
+	}
 	return c, err
 }
 

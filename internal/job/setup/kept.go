@@ -45,13 +45,13 @@ func (j *Job) loadTeacher(ctx context.Context, section string, o weights.Options
 }
 
 // PackTeacher prepares the teacher for extracting features, in int8 or not.
-func (j *Job) PackTeacher(quantized bool) (*nn.Frozen, error) {
-	return warm.Get(j.teacherCache(), [2]any{j.Teacher, quantized}, func() (*nn.Frozen, int64, error) {
+func (j *Job) PackTeacher(c infer.FreezeConfig) (*nn.Frozen, error) {
+	return warm.Get(j.teacherCache(), [2]any{j.Teacher, c}, func() (*nn.Frozen, int64, error) {
 		bytes := 4 * countWeights(j.TeacherState)
-		if quantized { // some layers stay in int16
+		if c.Quantized { // some layers stay in int16
 			bytes /= 2
 		}
-		frozen, err := j.Teacher.FreezeAsTrained(j.TeacherState, j.TeacherConfig, infer.FreezeConfig{Quantized: quantized})
+		frozen, err := j.Teacher.FreezeAsTrained(j.TeacherState, j.TeacherConfig, c)
 		return frozen, bytes, err
 	})
 }

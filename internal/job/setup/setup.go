@@ -255,7 +255,7 @@ func (j *Job) TeacherFreeze() infer.FreezeConfig {
 	if t == nil {
 		return infer.FreezeConfig{}
 	}
-	return infer.FreezeConfig{Direct: !t.Winograd, Quantized: t.Quantized, Int8: t.Int8 && !t.Quantized}
+	return infer.FreezeConfig{Direct: !t.Winograd, Quantized: t.Quantized, Coarse: t.Coarse, Int8: t.Int8 && !t.Quantized}
 }
 
 func (j *Job) buildStudent(ctx context.Context) (err error) {
@@ -277,7 +277,7 @@ func (j *Job) buildStudent(ctx context.Context) (err error) {
 	}
 	c.Embedding = j.Spec.Dataset.Faces && s.Projection
 	j.StudentConfig = nn.ModelConfig{Config: c, Task: j.Data.Manifest().Task, Classes: names}
-	if s.Architecture == arch.ONNX {
+	if s.Architecture == arch.ONNX || s.Replaces && s.Widths != "" {
 		if err := j.openFolded(ctx); err != nil {
 			return fmt.Errorf("student.init: %w", err)
 		}

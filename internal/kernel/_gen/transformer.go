@@ -19,6 +19,7 @@ func transformer() {
 		multiplyLines()
 		spreadLines()
 		hadamard()
+		mixGroups()
 		roundBlocks()
 		multiplyIntegers()
 	}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	. "github.com/mmcloughlin/avo/build"
@@ -73,6 +74,23 @@ func hadamard() {
 	end()
 }
 
+func mixGroups() {
+	begin("mixGroups", "(x, y []float32)", "mixGroups"+set+" replaces 64 lines of x and of y by their sum and their difference, over the root of 2.")
+	x, y, left, half := pointer("x"), pointer("y"), GP64(), constant(math.Sqrt2/2)
+	MOVQ(U32(64), left)
+	counted("lines", left, 1, func() {
+		for part := range perLine() {
+			first, second := Mem{Base: x, Disp: 4 * lanes * part}, Mem{Base: y, Disp: 4 * lanes * part}
+			a, b := result(VMULPS, half, result(VMOVUPS, first)), result(VMULPS, half, result(VMOVUPS, second))
+			VMOVUPS(result(VADDPS, b, a), first)
+			VMOVUPS(result(VSUBPS, b, a), second)
+		}
+		ADDQ(U32(lineBytes), x)
+		ADDQ(U32(lineBytes), y)
+	})
+	end()
+}
+
 // tokenBytes is the shuffle that gathers the four bytes of each token.
 var tokenBytes *Mem
 
@@ -84,57 +102,77 @@ func roundBlocks() {
 		}
 		tokenBytes = &m
 	}
-	roundBlock("roundInputs", "no two neighbours add up to more than 128", inputNorm, func(a, b Op) (norm, top VecVirtual) {
+	measureBlock("measureInputs", "no two neighbours add up to more than 128", inputNorm, func(a, b Op) (norm, top VecVirtual) {
 		sum := result(VADDPS, a, b)
 		norm = result(VMULPS, a, a)
 		VFMADD231PS(b, b, norm)
 		return norm, result(VMAXPS, result(VMULPS, sum, sum), norm)
 	})
-	roundBlock("roundWeights", "none is beyond 127", weightNorm, func(a, b Op) (norm, top VecVirtual) {
+	measureBlock("measureWeights", "none is beyond 127", weightNorm, func(a, b Op) (norm, top VecVirtual) {
 		a, b = result(VMULPS, a, a), result(VMULPS, b, b)
 		return result(VADDPS, a, b), result(VMAXPS, a, b)
 	})
+	roundBlock()
 }
 
-// roundBlock emits a function that rounds 32 lines to a block. measure gives the sum of two neighbours' squares, and the square of what must stay within 127.
-func roundBlock(name, bound string, limit float32, measure func(a, b Op) (norm, top VecVirtual)) {
-	begin(name, "(block, x []float32)", fmt.Sprintf("%s%s rounds 32 lines to a block, so that %s and each half has a norm of at most %g + 2.", name, set, bound, limit))
-	block, x, left := pointer("block"), pointer("x"), GP64()
-	at := func(p Register, line int) Mem { return Mem{Base: p, Disp: line * lineBytes} }
+func lineAt(p Register, line int) Mem { return Mem{Base: p, Disp: line * lineBytes} }
+
+// eachPart emits a loop over the registers of a line.
+func eachPart(body func(), pointers ...Register) {
+	left := GP64()
 	MOVQ(U32(uint32(perLine())), left)
 	counted("parts", left, 1, func() {
+		body()
+		for _, p := range pointers {
+			ADDQ(U32(4*lanes), p)
+		}
+	})
+}
+
+// measureBlock emits a function that finds the step of 32 lines. measure gives the sum of two neighbours' squares, and the square of what must stay within 127.
+func measureBlock(name, bound string, limit float32, measure func(a, b Op) (norm, top VecVirtual)) {
+	begin(name, "(squares, x []float32)",
+		fmt.Sprintf("%s%s raises a line to the squares of the least steps with which, of 32 lines, %s and each half has a norm of at most %g + 2.", name, set, bound, limit))
+	squares, x := pointer("squares"), pointer("x")
+	eachPart(func() {
 		norms, top := [2]VecVirtual{zero(), zero()}, zero()
 		for i := 0; i < 4*blockSteps; i += 2 {
-			norm, most := measure(result(VMOVUPS, at(x, i)), result(VMOVUPS, at(x, i+1)))
+			norm, most := measure(result(VMOVUPS, lineAt(x, i)), result(VMOVUPS, lineAt(x, i+1)))
 			VADDPS(norm, norms[i/2%2], norms[i/2%2])
 			VMAXPS(most, top, top)
 		}
 		square := result(VMULPS, constant(1/(limit*limit)), result(VMAXPS, norms[0], norms[1]))
 		VMAXPS(square, result(VMULPS, constant(1.0/(127*127)), top), square)
-		Comment("The floor is for zeros, and for squares that have lost precision.")
-		step := result(VSQRTPS, result(VMAXPS, square, constant(1e-30)))
-		VMOVUPS(step, at(block, stepLine))
+		VMOVUPS(result(VMAXPS, square, result(VMOVUPS, lineAt(squares, 0))), lineAt(squares, 0))
+	}, squares, x)
+	end()
+}
+
+func roundBlock() {
+	begin("roundBlock", "(block, x, squares []float32)", "roundBlock"+set+" rounds 32 lines to a block, given the squares of their steps.")
+	block, x, squares := pointer("block"), pointer("x"), pointer("squares")
+	eachPart(func() {
+		step := result(VSQRTPS, result(VMOVUPS, lineAt(squares, 0)))
+		VMOVUPS(step, lineAt(block, stepLine))
 
 		inverse, order, ones, sums := result(VDIVPS, step, constant(1)), result(VMOVUPS, *tokenBytes), broadcast(table(0x01010101)), zero()
 		for k := range blockSteps {
 			var v [4]VecVirtual
 			for i := range v {
-				v[i] = result(VCVTPS2DQ, result(VMULPS, at(x, 4*k+i), inverse))
+				v[i] = result(VCVTPS2DQ, result(VMULPS, lineAt(x, 4*k+i), inverse))
 			}
 			words := result(VPSHUFB, order, result(VPACKSSWB, result(VPACKSSDW, v[3], v[2]), result(VPACKSSDW, v[1], v[0])))
-			VMOVUPS(words, at(block, k))
+			VMOVUPS(words, lineAt(block, k))
 			VPADDW(result(VPMADDUBSW, words, ones), sums, sums)
 		}
 		offset := broadcast(table(0xff80ff80)) // -128, twice
-		VMOVUPS(result(VPMULLW, offset, sums), at(block, start16Line))
+		VMOVUPS(result(VPMULLW, offset, sums), lineAt(block, start16Line))
 		if arm() {
-			VMOVUPS(constant(floatBias), at(block, start32Line))
+			VMOVUPS(constant(floatBias), lineAt(block, start32Line))
 		} else {
-			VMOVUPS(result(VPMADDWD, offset, sums), at(block, start32Line))
+			VMOVUPS(result(VPMADDWD, offset, sums), lineAt(block, start32Line))
 		}
-		ADDQ(U32(4*lanes), block)
-		ADDQ(U32(4*lanes), x)
-	})
+	}, block, x, squares)
 	end()
 }
 
@@ -150,6 +188,7 @@ func multiplyIntegers() {
 	for strips := 1; strips <= most; strips++ {
 		integerProduct(fmt.Sprint("multiplyInt8x", strips), strips, integerBlock.pairs, tall...)
 		integerProduct(fmt.Sprint("multiplyInt8x", strips, "VNNI"), strips, integerBlock.fours)
+		integerProduct(fmt.Sprint("multiplyCoarse", strips, "VNNI"), strips, nil)
 	}
 }
 
@@ -212,12 +251,13 @@ func (k integerBlock) scale(row int, sums group) group {
 }
 
 // integerProduct emits a product in tiles of four rows. As far as there are enough rows, it first takes tiles of the given heights, which load less.
+// Without a way to multiply a block, it is for blocks that all have a scale of 1, and adds them up in int32.
 func integerProduct(name string, strips int, multiply func(integerBlock) func(row int) group, heights ...int) {
 	begin(name, "(rows, blocks int, a *uint32, scales, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)",
 		fmt.Sprintf("%s%s is multiply1%s for quantized blocks of %d tokens; rows is a multiple of 4. It fetches a line from ahead on for each block of four rows.", name, set, set, 16*strips))
 	p := integerTiles{multiply: multiply, strips: strips, a: integer("a"), ahead: integer("ahead"), scales: integer("scales"), bias: integer("bias")}
 	p.c = rowsFrom(integer("c"), bytes("cStride"), strips)
-	if set == simd { // it has too few registers
+	if set == simd && multiply != nil { // it has too few registers
 		p.totals = slices.Collect(slices.Chunk(linesOnStack(slices.Max(append(heights, integerRows))), perLine()))
 	}
 	if heights != nil {
@@ -268,23 +308,63 @@ func (p integerTiles) tile(name labels, first, rows int) {
 		ADDQ(p.a, next)
 		block.a = append(block.a, next)
 	}
-	if arm() {
-		block.bias = group{constant(floatBias)}
+	if p.multiply == nil {
+		p.sumExactly(name, block, totals)
+	} else {
+		p.sum(name, block, totals)
 	}
-	p.sum(name, block, totals)
+	for _, total := range totals {
+		if scaled := compute(VMULPS, total, block.line(0)); p.totals != nil {
+			total.update(VMOVUPS, scaled)
+		} else {
+			copy(total, scaled)
+		}
+	}
 	if first+rows == 2*integerRows {
 		MOVQ(block.a[1], p.a)
 	}
 	p.finish(name, totals)
 }
 
-// sum adds all blocks to the totals.
-func (p integerTiles) sum(name labels, block integerBlock, totals []group) {
+// eachBlock emits the loop over the blocks. It leaves the strips at the line after them, which has the tokens' scales.
+func (p integerTiles) eachBlock(name labels, block integerBlock, body func()) {
 	counted(name.name("blocks"), integer("blocks"), 1, func() {
 		for range (block.first + block.rows) / integerRows {
 			PREFETCHT1(Mem{Base: p.ahead})
 			ADDQ(U32(lineBytes), p.ahead)
 		}
+		body()
+		for _, a := range block.a {
+			ADDQ(U32(4*blockWords*integerRows), a)
+		}
+		block.b.advance(blockLines * lineBytes)
+	})
+}
+
+// sumExactly is sum for scales of 1. The other way gives the same bits, since float32 holds every such total.
+func (p integerTiles) sumExactly(name labels, block integerBlock, totals []group) {
+	p.eachBlock(name, block, func() {
+		for step := range blockSteps {
+			x := block.line(step)
+			for row, total := range totals {
+				total.update(VPDPBUSD, x, block.word(row, step))
+			}
+		}
+	})
+	for _, total := range totals {
+		if !arm() {
+			total.update(VPADDD, block.line(1), total)
+		}
+		total.update(VCVTDQ2PS, total)
+	}
+}
+
+// sum adds all blocks to the totals.
+func (p integerTiles) sum(name labels, block integerBlock, totals []group) {
+	if arm() {
+		block.bias = group{constant(floatBias)}
+	}
+	p.eachBlock(name, block, func() {
 		products, steps := p.multiply(block), block.line(stepLine)
 		for row, total := range totals {
 			if sum := products(row); set == simd {
@@ -293,10 +373,6 @@ func (p integerTiles) sum(name labels, block integerBlock, totals []group) {
 				total.update(VFMADD231PS, sum, steps)
 			}
 		}
-		for _, a := range block.a {
-			ADDQ(U32(4*blockWords*integerRows), a)
-		}
-		block.b.advance(blockLines * lineBytes)
 	})
 }
 

@@ -1,6 +1,9 @@
 package transformer
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // AttentionLayer is a prepared [Attention]. It is immutable, and may be shared by goroutines.
 type AttentionLayer struct {
@@ -12,12 +15,13 @@ type AttentionLayer struct {
 	width, inner, head     int // channels of a token, of all heads, and of one
 
 	ofInput, ofResults *quantizer
+	ofHeads            *quantizer      // It rounds queries and keys. Its factors make the mixing a rotation.
 	exact              int             // leading tokens
 	float              *AttentionLayer // for these
 }
 
-// Prepare returns the layer, which refers to the weights. If quantized, its products with weights are in int8 where the kernels have that.
-func (a Attention) Prepare(quantized bool) *AttentionLayer {
+// Prepare returns the layer, which refers to the weights.
+func (a Attention) Prepare(p Precision) *AttentionLayer {
 	width, inner := a.Query.In, a.Query.Out
 	a.Norm.check(width)
 	a.Query.check("Query", width, inner)
@@ -32,21 +36,24 @@ func (a Attention) Prepare(quantized bool) *AttentionLayer {
 		norm: a.Norm, query: linear{Linear: a.Query}, key: linear{Linear: a.Key}, value: linear{Linear: a.Value}, out: linear{Linear: a.Out},
 		gain: gainOf(a.Gain, width), cos: a.Cos, sin: a.Sin, causal: a.Causal, heads: a.Heads, width: width, inner: inner, head: inner / a.Heads,
 	}
-	if !quantized || !quantizes() {
+	if p == Float32 || !quantizes() {
 		return l
 	}
 	q := *l
 	q.exact, q.float = max(a.Exact, 0), l
-	q.quantize()
+	q.quantize(p)
 	return &q
 }
 
-func (l *AttentionLayer) quantize() {
+func (l *AttentionLayer) quantize(p Precision) {
 	// Errors in queries and keys matter less than those in values, as measured on DINOv2 and SigLIP.
 	each, results := ones(l.inner), plainInput(l.inner)
 	results.sizes = l.value.rowSquares(l.norm.Scale)
-	l.ofInput = l.norm.fold().quantize(reader{&l.query, 0.15, each}, reader{&l.key, 0.15, each}, reader{&l.value, 1, each})
-	l.ofResults = results.quantize(reader{&l.out, 1, l.gain})
+	l.ofInput = l.norm.fold().quantize(p, reader{&l.query, 0.15, each}, reader{&l.key, 0.15, each}, reader{&l.value, 1, each})
+	l.ofResults = results.quantize(p, reader{&l.out, 1, l.gain})
+	if p == CoarseInt8 {
+		l.ofHeads = &quantizer{slices.Repeat([]float32{0.125}, padded(l.head)), make([]float32, padded(l.head)), true}
+	}
 }
 
 // groupTokens bounds the tokens whose queries, keys and values are in memory at once, unless one image has more. Strips run across the images of a

@@ -33,7 +33,10 @@ func weightLayout() layout { return layout{} }
 
 // No layer is quantized, so none of these is called.
 var (
-	hadamard                  func(y, x, factors, offsets []float32)
-	roundInputs, roundWeights func(block, x []float32)
-	multiplyIntegers          func(c strips, a *integers, row int, b strips, add bool)
+	hadamard                      func(y, x, factors, offsets []float32)
+	measureInputs, measureWeights func(squares, x []float32)
+	roundBlock                    func(block, x, squares []float32)
+	mixGroups                     func(x, y []float32)
+	arrange                       func(block []float32)
+	multiplyIntegers              func(c strips, a *integers, row int, b strips, add bool)
 )

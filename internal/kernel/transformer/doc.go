@@ -12,7 +12,7 @@
 // image's result does not depend on the batch, on the number of goroutines, or on what a [Workspace] was used for before. Exponentials and activations
 // are within 2e-7.
 //
-// Quantized layers multiply their weights in int8 and keep attention itself in float32; int8.go has the method. They need no calibration data, and take
+// Quantized layers multiply their weights in int8, and with [CoarseInt8] attention's scores too; int8.go has the method. They need no calibration data, and take
 // about a third of the memory of the float32 weights in addition to these. With "generic" they compute in float32, which is faster there.
 //
 // As in package kernel, a wrong shape is a broken invariant, and panics before anything is written. Once a Workspace has grown to the shapes in use, a

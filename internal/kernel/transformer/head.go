@@ -1,12 +1,16 @@
 package transformer
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // attend replaces the queries of a part, one head of one image, by what they attend to. The strips at the image's ends also hold tokens of its neighbours, which
 // other goroutines may be working on. Meanwhile the next part is fetched into the cache.
 func (t *attentionTask) attend(part, next int, s *scratch) {
 	image, head := part/t.heads, part%t.heads
 	keys, values := t.keysAndValues(image, head, s)
+	rounded := t.roundKeys(keys, s)
 	all, skipped := t.span(t.q, image*t.queries, t.queries, head)
 	scale := float32(math.Log2E / math.Sqrt(float64(t.head)))
 	for i, n := 0, 0; i < all.count; i += n {
@@ -19,7 +23,11 @@ func (t *attentionTask) attend(part, next int, s *scratch) {
 			copyLanes(q.strip(j), own.strip(j), -token(j), t.queries-token(j))
 			t.rotate(q.strip(j), token(j), lanes, 1, lanes)
 		}
-		multiply(scores, keys, q, false, s)
+		if t.ofHeads != nil {
+			multiplyIntegers(scores, &rounded, 0, t.ofHeads.apply(q, 0, s), false)
+		} else {
+			multiply(scores, keys, q, false, s)
+		}
 		for j := range scores.count {
 			t.mask(scores.strip(j), token(j), float32(math.Inf(-1)))
 			softmax(scores.strip(j), s.inverses[j*lanes:][:lanes], scale, t.ahead(t.q, t.queries, next, i+j), t.ahead(t.k, t.tokens, next, i+j), t.ahead(t.v, t.tokens, next, i+j))
@@ -59,6 +67,19 @@ func (t *attentionTask) keysAndValues(image, head int, s *scratch) (keys, values
 	keys, values = keys.from(skipped, 0), values.from(0, skipped)
 	t.rotate(keys.values, 0, t.tokens, t.head, 1)
 	return keys, values
+}
+
+// roundKeys returns a head's keys as the weights of a quantized product, if the scores are in int8.
+func (t *attentionTask) roundKeys(keys matrix, s *scratch) integers {
+	if t.ofHeads == nil {
+		return integers{}
+	}
+	rows, blocks := stripsFor(t.tokens)*lanes, padded(t.head)/blockChannels
+	s.keyWords = slices.Grow(s.keyWords[:0], rows*blocks*blockWords)[:rows*blocks*blockWords]
+	w := integers{s.keyWords, grow(&s.keyScales, rows), grow(&s.keyBias, rows), true}
+	clear(w.bias)
+	t.ofHeads.fill(&w, &Linear{In: t.head, Out: t.tokens, Weight: keys.values}, 0, t.head, s)
+	return w
 }
 
 // rotate applies rotary positions to those of n queries or keys that have one. v starts with the token first, and has the given strides.

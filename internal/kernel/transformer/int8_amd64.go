@@ -16,14 +16,29 @@ func QuantizingPays() bool { return quantizes() }
 
 func weightLayout() layout { return layout{} }
 
-func roundInputs(block, x []float32) { pick(nil, roundInputsSIMD, roundInputsAVX512)(block, x) }
+// arrange orders a block of inputs as the products read it.
+func arrange([]float32) {}
 
 var (
 	narrowPairs = integerTiles{multiplyInt8x1SIMD}
 	narrowFours = integerTiles{multiplyInt8x1VNNISIMD}
 	widePairs   = integerTiles{multiplyInt8x1AVX512, multiplyInt8x2AVX512, multiplyInt8x3AVX512}
 	wideFours   = integerTiles{multiplyInt8x1VNNIAVX512, multiplyInt8x2VNNIAVX512, multiplyInt8x3VNNIAVX512}
+
+	narrowCoarse = integerTiles{multiplyCoarse1VNNISIMD}
+	wideCoarse   = integerTiles{multiplyCoarse1VNNIAVX512, multiplyCoarse2VNNIAVX512, multiplyCoarse3VNNIAVX512}
 )
+
+// coarseTiles returns nil where CoarseInt8 has no products of its own.
+func coarseTiles() integerTiles {
+	switch wide, vnni := kernel.Name() == avx512, dotWidth == 4; {
+	case wide && vnni && cpu.X86.HasAVX512VNNI:
+		return wideCoarse
+	case !wide && vnni && cpu.X86.HasAVXVNNI:
+		return narrowCoarse
+	}
+	return nil
+}
 
 func bestIntegerTiles() integerTiles {
 	switch wide, vnni := kernel.Name() == avx512, dotWidth == 4; {

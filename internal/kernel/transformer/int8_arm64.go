@@ -24,8 +24,9 @@ func QuantizingPays() bool { return quantizes() && dotWidth > 2 }
 
 func weightLayout() layout { return layout{signed: dotWidth > 2, paired: dotWidth == 8} }
 
-func roundInputs(block, x []float32) {
-	if roundInputsSIMD(block, x); dotWidth == 8 {
+// arrange orders a block of inputs as the products read it.
+func arrange(block []float32) {
+	if dotWidth == 8 {
 		pairStepsSIMD(block)
 	}
 }
@@ -33,6 +34,11 @@ func roundInputs(block, x []float32) {
 var tilesByWidth = [...]integerTiles{2: {multiplyInt8x1SIMD}, 4: {multiplyInt8x1VNNISIMD}, 8: {multiplyInt8x1I8MMSIMD}}
 
 func bestIntegerTiles() integerTiles { return tilesByWidth[dotWidth] }
+
+var coarseByWidth = [len(tilesByWidth)]integerTiles{4: {multiplyCoarse1VNNISIMD}}
+
+// coarseTiles returns nil where CoarseInt8 has no products of its own.
+func coarseTiles() integerTiles { return coarseByWidth[dotWidth] }
 
 // pairStepsSIMD interleaves each two steps of a block, so that eight channels of a token are adjacent.
 //

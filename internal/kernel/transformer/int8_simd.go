@@ -11,7 +11,19 @@ func hadamard(y, x, factors, offsets []float32) {
 	pick(nil, hadamardSIMD, hadamardAVX512)(y, x, factors, offsets)
 }
 
-func roundWeights(block, x []float32) { pick(nil, roundWeightsSIMD, roundWeightsAVX512)(block, x) }
+func mixGroups(x, y []float32) { pick(nil, mixGroupsSIMD, mixGroupsAVX512)(x, y) }
+
+func measureInputs(squares, x []float32) {
+	pick(nil, measureInputsSIMD, measureInputsAVX512)(squares, x)
+}
+
+func measureWeights(squares, x []float32) {
+	pick(nil, measureWeightsSIMD, measureWeightsAVX512)(squares, x)
+}
+
+func roundBlock(block, x, squares []float32) {
+	pick(nil, roundBlockSIMD, roundBlockAVX512)(block, x, squares)
+}
 
 // integerTiles are the functions for one strip or more.
 type integerTiles []func(rows, blocks int, a *uint32, scales, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
@@ -23,6 +35,9 @@ const integerBlock = 132
 // of rows fetch the next block between them.
 func multiplyIntegers(c strips, a *integers, first int, b strips, add bool) {
 	tiles, blocks := bestIntegerTiles(), b.channels/blockLines
+	if coarse := coarseTiles(); a.coarse && coarse != nil {
+		tiles = coarse
+	}
 	for row := 0; row < c.channels; row += integerBlock {
 		rows, at := min(integerBlock, (c.channels-row+integerRows-1)&^(integerRows-1)), first+row
 		words := a.words[at*blocks*blockWords:]

@@ -14,6 +14,11 @@ import (
 // Inputs and weights that are parallel after mixing reach the bounds of the sums in 16 bits: those of two neighbours, and those of half a block. An
 // overflow would be a gross error. All instructions that the CPU has give the same bits.
 func TestSumsDoNotOverflow(t *testing.T) {
+	t.Run("fine", func(t *testing.T) { checkSums(t, false) })
+	t.Run("coarse", func(t *testing.T) { checkSums(t, true) })
+}
+
+func checkSums(t *testing.T, coarse bool) {
 	var rows []float32
 	for n := 1; n <= blockChannels; n++ { // n equal values after mixing
 		for _, sign := range []float32{1, -1} {
@@ -29,7 +34,7 @@ func TestSumsDoNotOverflow(t *testing.T) {
 	l, n := Linear{In: mixed, Out: len(rows) / mixed, Weight: rows}, len(rows)/mixed
 	product := func() []float32 {
 		var s scratch
-		q := &quantizer{slices.Repeat([]float32{0.125}, mixed), make([]float32, mixed)}
+		q := &quantizer{slices.Repeat([]float32{0.125}, mixed), make([]float32, mixed), coarse}
 		w := q.quantize(&l, nil, 0, mixed, &s)
 		x, y := newStrips(&s.input, stripsFor(n), mixed), newStrips(&s.output, stripsFor(n), n)
 		x.load(rows)

@@ -2063,6 +2063,46 @@ far_done:
 	VZEROUPPER
 	RET
 
+// func mixGroupsSIMD(x []float32, y []float32)
+// Requires: AVX
+TEXT ·mixGroupsSIMD(SB), NOSPLIT, $0-48
+	MOVQ         x_base+0(FP), AX
+	MOVQ         y_base+24(FP), CX
+	VBROADCASTSS constant1<>+0(SB), Y0
+	MOVQ         $0x00000040, DX
+	CMPQ         DX, $0x00000001
+	JLT          lines_done
+
+lines:
+	VMOVUPS (AX), Y1
+	VMULPS  Y0, Y1, Y1
+	VMOVUPS (CX), Y2
+	VMULPS  Y0, Y2, Y2
+	VADDPS  Y2, Y1, Y3
+	VMOVUPS Y3, (AX)
+	VSUBPS  Y2, Y1, Y1
+	VMOVUPS Y1, (CX)
+	VMOVUPS 32(AX), Y1
+	VMULPS  Y0, Y1, Y1
+	VMOVUPS 32(CX), Y2
+	VMULPS  Y0, Y2, Y2
+	VADDPS  Y2, Y1, Y3
+	VMOVUPS Y3, 32(AX)
+	VSUBPS  Y2, Y1, Y1
+	VMOVUPS Y1, 32(CX)
+	ADDQ    $0x00000040, AX
+	ADDQ    $0x00000040, CX
+	SUBQ    $0x00000001, DX
+	CMPQ    DX, $0x00000001
+	JGE     lines
+
+lines_done:
+	VZEROUPPER
+	RET
+
+DATA constant1<>+0(SB)/4, $(0.70710677)
+GLOBL constant1<>(SB), RODATA|NOPTR, $4
+
 DATA tokenBytes<>+0(SB)/4, $0x0c080400
 DATA tokenBytes<>+4(SB)/4, $0x0d090501
 DATA tokenBytes<>+8(SB)/4, $0x0e0a0602
@@ -2081,10 +2121,10 @@ DATA tokenBytes<>+56(SB)/4, $0x0e0a0602
 DATA tokenBytes<>+60(SB)/4, $0x0f0b0703
 GLOBL tokenBytes<>(SB), RODATA|NOPTR, $64
 
-// func roundInputsSIMD(block []float32, x []float32)
-// Requires: AVX, AVX2, FMA3
-TEXT ·roundInputsSIMD(SB), NOSPLIT, $0-48
-	MOVQ block_base+0(FP), AX
+// func measureInputsSIMD(squares []float32, x []float32)
+// Requires: AVX, FMA3
+TEXT ·measureInputsSIMD(SB), NOSPLIT, $0-48
+	MOVQ squares_base+0(FP), AX
 	MOVQ x_base+24(FP), CX
 	MOVQ $0x00000002, DX
 	CMPQ DX, $0x00000001
@@ -2238,148 +2278,15 @@ parts:
 	VMAXPS       Y4, Y3, Y4
 	VADDPS       Y3, Y1, Y1
 	VMAXPS       Y4, Y2, Y2
-	VBROADCASTSS constant1<>+0(SB), Y3
+	VBROADCASTSS constant2<>+0(SB), Y3
 	VMAXPS       Y0, Y1, Y0
 	VMULPS       Y3, Y0, Y0
-	VBROADCASTSS constant2<>+0(SB), Y1
+	VBROADCASTSS constant3<>+0(SB), Y1
 	VMULPS       Y1, Y2, Y1
 	VMAXPS       Y0, Y1, Y0
-
-	// The floor is for zeros, and for squares that have lost precision.
-	VBROADCASTSS constant3<>+0(SB), Y1
+	VMOVUPS      (AX), Y1
 	VMAXPS       Y0, Y1, Y0
-	VSQRTPS      Y0, Y0
-	VMOVUPS      Y0, 640(AX)
-	VBROADCASTSS constant0<>+0(SB), Y1
-	VDIVPS       Y0, Y1, Y0
-	VMOVUPS      tokenBytes<>+0(SB), Y1
-	VBROADCASTSS table16<>+0(SB), Y2
-	VXORPS       Y3, Y3, Y3
-	VMULPS       (CX), Y0, Y4
-	VCVTPS2DQ    Y4, Y4
-	VMULPS       64(CX), Y0, Y5
-	VCVTPS2DQ    Y5, Y5
-	VMULPS       128(CX), Y0, Y6
-	VCVTPS2DQ    Y6, Y6
-	VMULPS       192(CX), Y0, Y7
-	VCVTPS2DQ    Y7, Y7
-	VPACKSSDW    Y7, Y6, Y6
-	VPACKSSDW    Y5, Y4, Y4
-	VPACKSSWB    Y6, Y4, Y4
-	VPSHUFB      Y1, Y4, Y4
-	VMOVUPS      Y4, (AX)
-	VPMADDUBSW   Y4, Y2, Y4
-	VPADDW       Y4, Y3, Y3
-	VMULPS       256(CX), Y0, Y4
-	VCVTPS2DQ    Y4, Y4
-	VMULPS       320(CX), Y0, Y5
-	VCVTPS2DQ    Y5, Y5
-	VMULPS       384(CX), Y0, Y6
-	VCVTPS2DQ    Y6, Y6
-	VMULPS       448(CX), Y0, Y7
-	VCVTPS2DQ    Y7, Y7
-	VPACKSSDW    Y7, Y6, Y6
-	VPACKSSDW    Y5, Y4, Y4
-	VPACKSSWB    Y6, Y4, Y4
-	VPSHUFB      Y1, Y4, Y4
-	VMOVUPS      Y4, 64(AX)
-	VPMADDUBSW   Y4, Y2, Y4
-	VPADDW       Y4, Y3, Y3
-	VMULPS       512(CX), Y0, Y4
-	VCVTPS2DQ    Y4, Y4
-	VMULPS       576(CX), Y0, Y5
-	VCVTPS2DQ    Y5, Y5
-	VMULPS       640(CX), Y0, Y6
-	VCVTPS2DQ    Y6, Y6
-	VMULPS       704(CX), Y0, Y7
-	VCVTPS2DQ    Y7, Y7
-	VPACKSSDW    Y7, Y6, Y6
-	VPACKSSDW    Y5, Y4, Y4
-	VPACKSSWB    Y6, Y4, Y4
-	VPSHUFB      Y1, Y4, Y4
-	VMOVUPS      Y4, 128(AX)
-	VPMADDUBSW   Y4, Y2, Y4
-	VPADDW       Y4, Y3, Y3
-	VMULPS       768(CX), Y0, Y4
-	VCVTPS2DQ    Y4, Y4
-	VMULPS       832(CX), Y0, Y5
-	VCVTPS2DQ    Y5, Y5
-	VMULPS       896(CX), Y0, Y6
-	VCVTPS2DQ    Y6, Y6
-	VMULPS       960(CX), Y0, Y7
-	VCVTPS2DQ    Y7, Y7
-	VPACKSSDW    Y7, Y6, Y6
-	VPACKSSDW    Y5, Y4, Y4
-	VPACKSSWB    Y6, Y4, Y4
-	VPSHUFB      Y1, Y4, Y4
-	VMOVUPS      Y4, 192(AX)
-	VPMADDUBSW   Y4, Y2, Y4
-	VPADDW       Y4, Y3, Y3
-	VMULPS       1024(CX), Y0, Y4
-	VCVTPS2DQ    Y4, Y4
-	VMULPS       1088(CX), Y0, Y5
-	VCVTPS2DQ    Y5, Y5
-	VMULPS       1152(CX), Y0, Y6
-	VCVTPS2DQ    Y6, Y6
-	VMULPS       1216(CX), Y0, Y7
-	VCVTPS2DQ    Y7, Y7
-	VPACKSSDW    Y7, Y6, Y6
-	VPACKSSDW    Y5, Y4, Y4
-	VPACKSSWB    Y6, Y4, Y4
-	VPSHUFB      Y1, Y4, Y4
-	VMOVUPS      Y4, 256(AX)
-	VPMADDUBSW   Y4, Y2, Y4
-	VPADDW       Y4, Y3, Y3
-	VMULPS       1280(CX), Y0, Y4
-	VCVTPS2DQ    Y4, Y4
-	VMULPS       1344(CX), Y0, Y5
-	VCVTPS2DQ    Y5, Y5
-	VMULPS       1408(CX), Y0, Y6
-	VCVTPS2DQ    Y6, Y6
-	VMULPS       1472(CX), Y0, Y7
-	VCVTPS2DQ    Y7, Y7
-	VPACKSSDW    Y7, Y6, Y6
-	VPACKSSDW    Y5, Y4, Y4
-	VPACKSSWB    Y6, Y4, Y4
-	VPSHUFB      Y1, Y4, Y4
-	VMOVUPS      Y4, 320(AX)
-	VPMADDUBSW   Y4, Y2, Y4
-	VPADDW       Y4, Y3, Y3
-	VMULPS       1536(CX), Y0, Y4
-	VCVTPS2DQ    Y4, Y4
-	VMULPS       1600(CX), Y0, Y5
-	VCVTPS2DQ    Y5, Y5
-	VMULPS       1664(CX), Y0, Y6
-	VCVTPS2DQ    Y6, Y6
-	VMULPS       1728(CX), Y0, Y7
-	VCVTPS2DQ    Y7, Y7
-	VPACKSSDW    Y7, Y6, Y6
-	VPACKSSDW    Y5, Y4, Y4
-	VPACKSSWB    Y6, Y4, Y4
-	VPSHUFB      Y1, Y4, Y4
-	VMOVUPS      Y4, 384(AX)
-	VPMADDUBSW   Y4, Y2, Y4
-	VPADDW       Y4, Y3, Y3
-	VMULPS       1792(CX), Y0, Y4
-	VCVTPS2DQ    Y4, Y4
-	VMULPS       1856(CX), Y0, Y5
-	VCVTPS2DQ    Y5, Y5
-	VMULPS       1920(CX), Y0, Y6
-	VCVTPS2DQ    Y6, Y6
-	VMULPS       1984(CX), Y0, Y0
-	VCVTPS2DQ    Y0, Y0
-	VPACKSSDW    Y0, Y6, Y0
-	VPACKSSDW    Y5, Y4, Y4
-	VPACKSSWB    Y0, Y4, Y0
-	VPSHUFB      Y1, Y0, Y0
-	VMOVUPS      Y0, 448(AX)
-	VPMADDUBSW   Y0, Y2, Y0
-	VPADDW       Y0, Y3, Y3
-	VBROADCASTSS table17<>+0(SB), Y0
-	VPMULLW      Y0, Y3, Y1
-	VMOVUPS      Y1, 512(AX)
-	VPMADDWD     Y0, Y3, Y0
-	VMOVUPS      Y0, 576(AX)
+	VMOVUPS      Y0, (AX)
 	ADDQ         $0x00000020, AX
 	ADDQ         $0x00000020, CX
 	SUBQ         $0x00000001, DX
@@ -2390,39 +2297,16 @@ parts_done:
 	VZEROUPPER
 	RET
 
-DATA constant1<>+0(SB)/4, $(0.00005250998)
-GLOBL constant1<>(SB), RODATA|NOPTR, $4
-
-DATA constant2<>+0(SB)/4, $(0.00006200012)
+DATA constant2<>+0(SB)/4, $(0.00005250998)
 GLOBL constant2<>(SB), RODATA|NOPTR, $4
 
-DATA constant3<>+0(SB)/4, $(0.000000000000000000000000000001)
+DATA constant3<>+0(SB)/4, $(0.00006200012)
 GLOBL constant3<>(SB), RODATA|NOPTR, $4
 
-DATA table16<>+0(SB)/4, $0x01010101
-DATA table16<>+4(SB)/4, $0x01010101
-DATA table16<>+8(SB)/4, $0x01010101
-DATA table16<>+12(SB)/4, $0x01010101
-DATA table16<>+16(SB)/4, $0x01010101
-DATA table16<>+20(SB)/4, $0x01010101
-DATA table16<>+24(SB)/4, $0x01010101
-DATA table16<>+28(SB)/4, $0x01010101
-GLOBL table16<>(SB), RODATA|NOPTR, $32
-
-DATA table17<>+0(SB)/4, $0xff80ff80
-DATA table17<>+4(SB)/4, $0xff80ff80
-DATA table17<>+8(SB)/4, $0xff80ff80
-DATA table17<>+12(SB)/4, $0xff80ff80
-DATA table17<>+16(SB)/4, $0xff80ff80
-DATA table17<>+20(SB)/4, $0xff80ff80
-DATA table17<>+24(SB)/4, $0xff80ff80
-DATA table17<>+28(SB)/4, $0xff80ff80
-GLOBL table17<>(SB), RODATA|NOPTR, $32
-
-// func roundWeightsSIMD(block []float32, x []float32)
-// Requires: AVX, AVX2
-TEXT ·roundWeightsSIMD(SB), NOSPLIT, $0-48
-	MOVQ block_base+0(FP), AX
+// func measureWeightsSIMD(squares []float32, x []float32)
+// Requires: AVX
+TEXT ·measureWeightsSIMD(SB), NOSPLIT, $0-48
+	MOVQ squares_base+0(FP), AX
 	MOVQ x_base+24(FP), CX
 	MOVQ $0x00000002, DX
 	CMPQ DX, $0x00000001
@@ -2563,13 +2447,37 @@ parts:
 	VBROADCASTSS constant4<>+0(SB), Y3
 	VMAXPS       Y0, Y1, Y0
 	VMULPS       Y3, Y0, Y0
-	VBROADCASTSS constant2<>+0(SB), Y1
+	VBROADCASTSS constant3<>+0(SB), Y1
 	VMULPS       Y1, Y2, Y1
 	VMAXPS       Y0, Y1, Y0
-
-	// The floor is for zeros, and for squares that have lost precision.
-	VBROADCASTSS constant3<>+0(SB), Y1
+	VMOVUPS      (AX), Y1
 	VMAXPS       Y0, Y1, Y0
+	VMOVUPS      Y0, (AX)
+	ADDQ         $0x00000020, AX
+	ADDQ         $0x00000020, CX
+	SUBQ         $0x00000001, DX
+	CMPQ         DX, $0x00000001
+	JGE          parts
+
+parts_done:
+	VZEROUPPER
+	RET
+
+DATA constant4<>+0(SB)/4, $(0.000018579072)
+GLOBL constant4<>(SB), RODATA|NOPTR, $4
+
+// func roundBlockSIMD(block []float32, x []float32, squares []float32)
+// Requires: AVX, AVX2
+TEXT ·roundBlockSIMD(SB), NOSPLIT, $0-72
+	MOVQ block_base+0(FP), AX
+	MOVQ x_base+24(FP), CX
+	MOVQ squares_base+48(FP), DX
+	MOVQ $0x00000002, BX
+	CMPQ BX, $0x00000001
+	JLT  parts_done
+
+parts:
+	VMOVUPS      (DX), Y0
 	VSQRTPS      Y0, Y0
 	VMOVUPS      Y0, 640(AX)
 	VBROADCASTSS constant0<>+0(SB), Y1
@@ -2704,16 +2612,34 @@ parts:
 	VMOVUPS      Y0, 576(AX)
 	ADDQ         $0x00000020, AX
 	ADDQ         $0x00000020, CX
-	SUBQ         $0x00000001, DX
-	CMPQ         DX, $0x00000001
+	ADDQ         $0x00000020, DX
+	SUBQ         $0x00000001, BX
+	CMPQ         BX, $0x00000001
 	JGE          parts
 
 parts_done:
 	VZEROUPPER
 	RET
 
-DATA constant4<>+0(SB)/4, $(0.000018579072)
-GLOBL constant4<>(SB), RODATA|NOPTR, $4
+DATA table16<>+0(SB)/4, $0x01010101
+DATA table16<>+4(SB)/4, $0x01010101
+DATA table16<>+8(SB)/4, $0x01010101
+DATA table16<>+12(SB)/4, $0x01010101
+DATA table16<>+16(SB)/4, $0x01010101
+DATA table16<>+20(SB)/4, $0x01010101
+DATA table16<>+24(SB)/4, $0x01010101
+DATA table16<>+28(SB)/4, $0x01010101
+GLOBL table16<>(SB), RODATA|NOPTR, $32
+
+DATA table17<>+0(SB)/4, $0xff80ff80
+DATA table17<>+4(SB)/4, $0xff80ff80
+DATA table17<>+8(SB)/4, $0xff80ff80
+DATA table17<>+12(SB)/4, $0xff80ff80
+DATA table17<>+16(SB)/4, $0xff80ff80
+DATA table17<>+20(SB)/4, $0xff80ff80
+DATA table17<>+24(SB)/4, $0xff80ff80
+DATA table17<>+28(SB)/4, $0xff80ff80
+GLOBL table17<>(SB), RODATA|NOPTR, $32
 
 // func multiplyInt8x1SIMD(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
 // Requires: AVX, AVX2, FMA3, MMX+
@@ -3082,6 +3008,42 @@ tall_0_blocks:
 	JGE          tall_0_blocks
 
 tall_0_blocks_done:
+	VMOVUPS      (R8), Y0
+	VMOVUPS      32(R8), Y1
+	VMULPS       (DI), Y0, Y0
+	VMULPS       32(DI), Y1, Y1
+	VMOVUPS      Y0, (DI)
+	VMOVUPS      Y1, 32(DI)
+	VMOVUPS      (R8), Y0
+	VMOVUPS      32(R8), Y1
+	VMULPS       64(DI), Y0, Y0
+	VMULPS       96(DI), Y1, Y1
+	VMOVUPS      Y0, 64(DI)
+	VMOVUPS      Y1, 96(DI)
+	VMOVUPS      (R8), Y0
+	VMOVUPS      32(R8), Y1
+	VMULPS       128(DI), Y0, Y0
+	VMULPS       160(DI), Y1, Y1
+	VMOVUPS      Y0, 128(DI)
+	VMOVUPS      Y1, 160(DI)
+	VMOVUPS      (R8), Y0
+	VMOVUPS      32(R8), Y1
+	VMULPS       192(DI), Y0, Y0
+	VMULPS       224(DI), Y1, Y1
+	VMOVUPS      Y0, 192(DI)
+	VMOVUPS      Y1, 224(DI)
+	VMOVUPS      (R8), Y0
+	VMOVUPS      32(R8), Y1
+	VMULPS       256(DI), Y0, Y0
+	VMULPS       288(DI), Y1, Y1
+	VMOVUPS      Y0, 256(DI)
+	VMOVUPS      Y1, 288(DI)
+	VMOVUPS      (R8), Y0
+	VMOVUPS      32(R8), Y1
+	VMULPS       320(DI), Y0, Y0
+	VMULPS       352(DI), Y1, Y1
+	VMOVUPS      Y0, 320(DI)
+	VMOVUPS      Y1, 352(DI)
 	CMPB         add+72(FP), $0x00
 	JEQ          tall_0_bias
 	VMOVUPS      (SI), Y0
@@ -3529,6 +3491,42 @@ tall_1_blocks:
 	JGE          tall_1_blocks
 
 tall_1_blocks_done:
+	VMOVUPS      (R8), Y0
+	VMOVUPS      32(R8), Y1
+	VMULPS       (DI), Y0, Y0
+	VMULPS       32(DI), Y1, Y1
+	VMOVUPS      Y0, (DI)
+	VMOVUPS      Y1, 32(DI)
+	VMOVUPS      (R8), Y0
+	VMOVUPS      32(R8), Y1
+	VMULPS       64(DI), Y0, Y0
+	VMULPS       96(DI), Y1, Y1
+	VMOVUPS      Y0, 64(DI)
+	VMOVUPS      Y1, 96(DI)
+	VMOVUPS      (R8), Y0
+	VMOVUPS      32(R8), Y1
+	VMULPS       128(DI), Y0, Y0
+	VMULPS       160(DI), Y1, Y1
+	VMOVUPS      Y0, 128(DI)
+	VMOVUPS      Y1, 160(DI)
+	VMOVUPS      (R8), Y0
+	VMOVUPS      32(R8), Y1
+	VMULPS       192(DI), Y0, Y0
+	VMULPS       224(DI), Y1, Y1
+	VMOVUPS      Y0, 192(DI)
+	VMOVUPS      Y1, 224(DI)
+	VMOVUPS      (R8), Y0
+	VMOVUPS      32(R8), Y1
+	VMULPS       256(DI), Y0, Y0
+	VMULPS       288(DI), Y1, Y1
+	VMOVUPS      Y0, 256(DI)
+	VMOVUPS      Y1, 288(DI)
+	VMOVUPS      (R8), Y0
+	VMOVUPS      32(R8), Y1
+	VMULPS       320(DI), Y0, Y0
+	VMULPS       352(DI), Y1, Y1
+	VMOVUPS      Y0, 320(DI)
+	VMOVUPS      Y1, 352(DI)
 	MOVQ         R9, AX
 	CMPB         add+72(FP), $0x00
 	JEQ          tall_1_bias
@@ -3876,6 +3874,30 @@ rows_0_blocks:
 	JGE          rows_0_blocks
 
 rows_0_blocks_done:
+	VMOVUPS      (R8), Y0
+	VMOVUPS      32(R8), Y1
+	VMULPS       (DI), Y0, Y0
+	VMULPS       32(DI), Y1, Y1
+	VMOVUPS      Y0, (DI)
+	VMOVUPS      Y1, 32(DI)
+	VMOVUPS      (R8), Y0
+	VMOVUPS      32(R8), Y1
+	VMULPS       64(DI), Y0, Y0
+	VMULPS       96(DI), Y1, Y1
+	VMOVUPS      Y0, 64(DI)
+	VMOVUPS      Y1, 96(DI)
+	VMOVUPS      (R8), Y0
+	VMOVUPS      32(R8), Y1
+	VMULPS       128(DI), Y0, Y0
+	VMULPS       160(DI), Y1, Y1
+	VMOVUPS      Y0, 128(DI)
+	VMOVUPS      Y1, 160(DI)
+	VMOVUPS      (R8), Y0
+	VMOVUPS      32(R8), Y1
+	VMULPS       192(DI), Y0, Y0
+	VMULPS       224(DI), Y1, Y1
+	VMOVUPS      Y0, 192(DI)
+	VMOVUPS      Y1, 224(DI)
 	CMPB         add+72(FP), $0x00
 	JEQ          rows_0_bias
 	VMOVUPS      (SI), Y0
@@ -4153,6 +4175,30 @@ rows_0_blocks:
 	JGE          rows_0_blocks
 
 rows_0_blocks_done:
+	VMOVUPS      (R8), Y0
+	VMOVUPS      32(R8), Y1
+	VMULPS       (DI), Y0, Y0
+	VMULPS       32(DI), Y1, Y1
+	VMOVUPS      Y0, (DI)
+	VMOVUPS      Y1, 32(DI)
+	VMOVUPS      (R8), Y0
+	VMOVUPS      32(R8), Y1
+	VMULPS       64(DI), Y0, Y0
+	VMULPS       96(DI), Y1, Y1
+	VMOVUPS      Y0, 64(DI)
+	VMOVUPS      Y1, 96(DI)
+	VMOVUPS      (R8), Y0
+	VMOVUPS      32(R8), Y1
+	VMULPS       128(DI), Y0, Y0
+	VMULPS       160(DI), Y1, Y1
+	VMOVUPS      Y0, 128(DI)
+	VMOVUPS      Y1, 160(DI)
+	VMOVUPS      (R8), Y0
+	VMOVUPS      32(R8), Y1
+	VMULPS       192(DI), Y0, Y0
+	VMULPS       224(DI), Y1, Y1
+	VMOVUPS      Y0, 192(DI)
+	VMOVUPS      Y1, 224(DI)
 	CMPB         add+72(FP), $0x00
 	JEQ          rows_0_bias
 	VMOVUPS      (SI), Y0
@@ -4212,6 +4258,275 @@ rows_0_bias:
 	VBROADCASTSS 12(DX), Y2
 	VFMADD231PS  192(DI), Y2, Y0
 	VFMADD231PS  224(DI), Y2, Y1
+	VMOVUPS      Y0, 192(SI)
+	VMOVUPS      Y1, 224(SI)
+
+rows_0_finished:
+	ADDQ $0x00000100, SI
+	ADDQ $0x00000010, DX
+	ADDQ $0x00000010, BX
+	SUBQ $0x00000004, rows+0(FP)
+	CMPQ rows+0(FP), $0x00000004
+	JGE  rows
+
+rows_done:
+	VZEROUPPER
+	RET
+
+// func multiplyCoarse1VNNISIMD(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
+// Requires: AVX, AVX2, AVX512VL, AVX512VNNI, FMA3, MMX+
+TEXT ·multiplyCoarse1VNNISIMD(SB), NOSPLIT, $0-88
+	MOVQ a+16(FP), AX
+	MOVQ ahead+80(FP), CX
+	MOVQ scales+24(FP), DX
+	MOVQ bias+64(FP), BX
+	MOVQ c+48(FP), SI
+	MOVQ cStride+56(FP), DI
+	SHLQ $0x02, DI
+	CMPQ rows+0(FP), $0x00000004
+	JLT  rows_done
+
+rows:
+	VXORPS  Y1, Y1, Y1
+	VMOVUPS Y1, Y0
+	VMOVUPS Y1, Y1
+	VXORPS  Y3, Y3, Y3
+	VMOVUPS Y3, Y2
+	VMOVUPS Y3, Y3
+	VXORPS  Y5, Y5, Y5
+	VMOVUPS Y5, Y4
+	VMOVUPS Y5, Y5
+	VXORPS  Y7, Y7, Y7
+	VMOVUPS Y7, Y6
+	VMOVUPS Y7, Y7
+	MOVQ    b+32(FP), DI
+	MOVQ    bStride+40(FP), R8
+	SHLQ    $0x02, R8
+	MOVQ    blocks+8(FP), R8
+	CMPQ    R8, $0x00000001
+	JLT     rows_0_blocks_done
+
+rows_0_blocks:
+	PREFETCHT1   (CX)
+	ADDQ         $0x00000040, CX
+	VMOVUPS      (DI), Y8
+	VMOVUPS      32(DI), Y9
+	VBROADCASTSS (AX), Y10
+	LONG $0x502dc2c4; BYTE $0xc0 // VPDPBUSD Y8, Y10, Y0
+	LONG $0x502dc2c4; BYTE $0xc9 // VPDPBUSD Y9, Y10, Y1
+	VBROADCASTSS 4(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xd0 // VPDPBUSD Y8, Y10, Y2
+	LONG $0x502dc2c4; BYTE $0xd9 // VPDPBUSD Y9, Y10, Y3
+	VBROADCASTSS 8(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xe0 // VPDPBUSD Y8, Y10, Y4
+	LONG $0x502dc2c4; BYTE $0xe9 // VPDPBUSD Y9, Y10, Y5
+	VBROADCASTSS 12(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xf0 // VPDPBUSD Y8, Y10, Y6
+	LONG $0x502dc2c4; BYTE $0xf9 // VPDPBUSD Y9, Y10, Y7
+	VMOVUPS      64(DI), Y8
+	VMOVUPS      96(DI), Y9
+	VBROADCASTSS 16(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xc0 // VPDPBUSD Y8, Y10, Y0
+	LONG $0x502dc2c4; BYTE $0xc9 // VPDPBUSD Y9, Y10, Y1
+	VBROADCASTSS 20(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xd0 // VPDPBUSD Y8, Y10, Y2
+	LONG $0x502dc2c4; BYTE $0xd9 // VPDPBUSD Y9, Y10, Y3
+	VBROADCASTSS 24(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xe0 // VPDPBUSD Y8, Y10, Y4
+	LONG $0x502dc2c4; BYTE $0xe9 // VPDPBUSD Y9, Y10, Y5
+	VBROADCASTSS 28(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xf0 // VPDPBUSD Y8, Y10, Y6
+	LONG $0x502dc2c4; BYTE $0xf9 // VPDPBUSD Y9, Y10, Y7
+	VMOVUPS      128(DI), Y8
+	VMOVUPS      160(DI), Y9
+	VBROADCASTSS 32(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xc0 // VPDPBUSD Y8, Y10, Y0
+	LONG $0x502dc2c4; BYTE $0xc9 // VPDPBUSD Y9, Y10, Y1
+	VBROADCASTSS 36(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xd0 // VPDPBUSD Y8, Y10, Y2
+	LONG $0x502dc2c4; BYTE $0xd9 // VPDPBUSD Y9, Y10, Y3
+	VBROADCASTSS 40(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xe0 // VPDPBUSD Y8, Y10, Y4
+	LONG $0x502dc2c4; BYTE $0xe9 // VPDPBUSD Y9, Y10, Y5
+	VBROADCASTSS 44(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xf0 // VPDPBUSD Y8, Y10, Y6
+	LONG $0x502dc2c4; BYTE $0xf9 // VPDPBUSD Y9, Y10, Y7
+	VMOVUPS      192(DI), Y8
+	VMOVUPS      224(DI), Y9
+	VBROADCASTSS 48(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xc0 // VPDPBUSD Y8, Y10, Y0
+	LONG $0x502dc2c4; BYTE $0xc9 // VPDPBUSD Y9, Y10, Y1
+	VBROADCASTSS 52(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xd0 // VPDPBUSD Y8, Y10, Y2
+	LONG $0x502dc2c4; BYTE $0xd9 // VPDPBUSD Y9, Y10, Y3
+	VBROADCASTSS 56(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xe0 // VPDPBUSD Y8, Y10, Y4
+	LONG $0x502dc2c4; BYTE $0xe9 // VPDPBUSD Y9, Y10, Y5
+	VBROADCASTSS 60(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xf0 // VPDPBUSD Y8, Y10, Y6
+	LONG $0x502dc2c4; BYTE $0xf9 // VPDPBUSD Y9, Y10, Y7
+	VMOVUPS      256(DI), Y8
+	VMOVUPS      288(DI), Y9
+	VBROADCASTSS 64(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xc0 // VPDPBUSD Y8, Y10, Y0
+	LONG $0x502dc2c4; BYTE $0xc9 // VPDPBUSD Y9, Y10, Y1
+	VBROADCASTSS 68(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xd0 // VPDPBUSD Y8, Y10, Y2
+	LONG $0x502dc2c4; BYTE $0xd9 // VPDPBUSD Y9, Y10, Y3
+	VBROADCASTSS 72(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xe0 // VPDPBUSD Y8, Y10, Y4
+	LONG $0x502dc2c4; BYTE $0xe9 // VPDPBUSD Y9, Y10, Y5
+	VBROADCASTSS 76(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xf0 // VPDPBUSD Y8, Y10, Y6
+	LONG $0x502dc2c4; BYTE $0xf9 // VPDPBUSD Y9, Y10, Y7
+	VMOVUPS      320(DI), Y8
+	VMOVUPS      352(DI), Y9
+	VBROADCASTSS 80(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xc0 // VPDPBUSD Y8, Y10, Y0
+	LONG $0x502dc2c4; BYTE $0xc9 // VPDPBUSD Y9, Y10, Y1
+	VBROADCASTSS 84(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xd0 // VPDPBUSD Y8, Y10, Y2
+	LONG $0x502dc2c4; BYTE $0xd9 // VPDPBUSD Y9, Y10, Y3
+	VBROADCASTSS 88(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xe0 // VPDPBUSD Y8, Y10, Y4
+	LONG $0x502dc2c4; BYTE $0xe9 // VPDPBUSD Y9, Y10, Y5
+	VBROADCASTSS 92(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xf0 // VPDPBUSD Y8, Y10, Y6
+	LONG $0x502dc2c4; BYTE $0xf9 // VPDPBUSD Y9, Y10, Y7
+	VMOVUPS      384(DI), Y8
+	VMOVUPS      416(DI), Y9
+	VBROADCASTSS 96(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xc0 // VPDPBUSD Y8, Y10, Y0
+	LONG $0x502dc2c4; BYTE $0xc9 // VPDPBUSD Y9, Y10, Y1
+	VBROADCASTSS 100(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xd0 // VPDPBUSD Y8, Y10, Y2
+	LONG $0x502dc2c4; BYTE $0xd9 // VPDPBUSD Y9, Y10, Y3
+	VBROADCASTSS 104(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xe0 // VPDPBUSD Y8, Y10, Y4
+	LONG $0x502dc2c4; BYTE $0xe9 // VPDPBUSD Y9, Y10, Y5
+	VBROADCASTSS 108(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xf0 // VPDPBUSD Y8, Y10, Y6
+	LONG $0x502dc2c4; BYTE $0xf9 // VPDPBUSD Y9, Y10, Y7
+	VMOVUPS      448(DI), Y8
+	VMOVUPS      480(DI), Y9
+	VBROADCASTSS 112(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xc0 // VPDPBUSD Y8, Y10, Y0
+	LONG $0x502dc2c4; BYTE $0xc9 // VPDPBUSD Y9, Y10, Y1
+	VBROADCASTSS 116(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xd0 // VPDPBUSD Y8, Y10, Y2
+	LONG $0x502dc2c4; BYTE $0xd9 // VPDPBUSD Y9, Y10, Y3
+	VBROADCASTSS 120(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xe0 // VPDPBUSD Y8, Y10, Y4
+	LONG $0x502dc2c4; BYTE $0xe9 // VPDPBUSD Y9, Y10, Y5
+	VBROADCASTSS 124(AX), Y10
+	LONG $0x502dc2c4; BYTE $0xf0 // VPDPBUSD Y8, Y10, Y6
+	LONG $0x502dc2c4; BYTE $0xf9 // VPDPBUSD Y9, Y10, Y7
+	ADDQ         $0x000000a0, AX
+	ADDQ         $0x000002c0, DI
+	SUBQ         $0x00000001, R8
+	CMPQ         R8, $0x00000001
+	JGE          rows_0_blocks
+
+rows_0_blocks_done:
+	VMOVUPS      64(DI), Y8
+	VMOVUPS      96(DI), Y9
+	VPADDD       Y8, Y0, Y0
+	VPADDD       Y9, Y1, Y1
+	VCVTDQ2PS    Y0, Y0
+	VCVTDQ2PS    Y1, Y1
+	VMOVUPS      64(DI), Y8
+	VMOVUPS      96(DI), Y9
+	VPADDD       Y8, Y2, Y2
+	VPADDD       Y9, Y3, Y3
+	VCVTDQ2PS    Y2, Y2
+	VCVTDQ2PS    Y3, Y3
+	VMOVUPS      64(DI), Y8
+	VMOVUPS      96(DI), Y9
+	VPADDD       Y8, Y4, Y4
+	VPADDD       Y9, Y5, Y5
+	VCVTDQ2PS    Y4, Y4
+	VCVTDQ2PS    Y5, Y5
+	VMOVUPS      64(DI), Y8
+	VMOVUPS      96(DI), Y9
+	VPADDD       Y8, Y6, Y6
+	VPADDD       Y9, Y7, Y7
+	VCVTDQ2PS    Y6, Y6
+	VCVTDQ2PS    Y7, Y7
+	VMOVUPS      (DI), Y8
+	VMOVUPS      32(DI), Y9
+	VMULPS       Y0, Y8, Y0
+	VMULPS       Y1, Y9, Y1
+	VMOVUPS      (DI), Y8
+	VMOVUPS      32(DI), Y9
+	VMULPS       Y2, Y8, Y2
+	VMULPS       Y3, Y9, Y3
+	VMOVUPS      (DI), Y8
+	VMOVUPS      32(DI), Y9
+	VMULPS       Y4, Y8, Y4
+	VMULPS       Y5, Y9, Y5
+	VMOVUPS      (DI), Y8
+	VMOVUPS      32(DI), Y9
+	VMULPS       Y6, Y8, Y6
+	VMULPS       Y7, Y9, Y7
+	CMPB         add+72(FP), $0x00
+	JEQ          rows_0_bias
+	VMOVUPS      (SI), Y8
+	VMOVUPS      32(SI), Y9
+	VBROADCASTSS (DX), Y10
+	VFMADD231PS  Y0, Y10, Y8
+	VFMADD231PS  Y1, Y10, Y9
+	VMOVUPS      Y8, (SI)
+	VMOVUPS      Y9, 32(SI)
+	VMOVUPS      64(SI), Y0
+	VMOVUPS      96(SI), Y1
+	VBROADCASTSS 4(DX), Y8
+	VFMADD231PS  Y2, Y8, Y0
+	VFMADD231PS  Y3, Y8, Y1
+	VMOVUPS      Y0, 64(SI)
+	VMOVUPS      Y1, 96(SI)
+	VMOVUPS      128(SI), Y0
+	VMOVUPS      160(SI), Y1
+	VBROADCASTSS 8(DX), Y2
+	VFMADD231PS  Y4, Y2, Y0
+	VFMADD231PS  Y5, Y2, Y1
+	VMOVUPS      Y0, 128(SI)
+	VMOVUPS      Y1, 160(SI)
+	VMOVUPS      192(SI), Y0
+	VMOVUPS      224(SI), Y1
+	VBROADCASTSS 12(DX), Y2
+	VFMADD231PS  Y6, Y2, Y0
+	VFMADD231PS  Y7, Y2, Y1
+	VMOVUPS      Y0, 192(SI)
+	VMOVUPS      Y1, 224(SI)
+	JMP          rows_0_finished
+
+rows_0_bias:
+	VBROADCASTSS (BX), Y8
+	VBROADCASTSS (BX), Y9
+	VBROADCASTSS (DX), Y10
+	VFMADD231PS  Y0, Y10, Y8
+	VFMADD231PS  Y1, Y10, Y9
+	VMOVUPS      Y8, (SI)
+	VMOVUPS      Y9, 32(SI)
+	VBROADCASTSS 4(BX), Y0
+	VBROADCASTSS 4(BX), Y1
+	VBROADCASTSS 4(DX), Y8
+	VFMADD231PS  Y2, Y8, Y0
+	VFMADD231PS  Y3, Y8, Y1
+	VMOVUPS      Y0, 64(SI)
+	VMOVUPS      Y1, 96(SI)
+	VBROADCASTSS 8(BX), Y0
+	VBROADCASTSS 8(BX), Y1
+	VBROADCASTSS 8(DX), Y2
+	VFMADD231PS  Y4, Y2, Y0
+	VFMADD231PS  Y5, Y2, Y1
+	VMOVUPS      Y0, 128(SI)
+	VMOVUPS      Y1, 160(SI)
+	VBROADCASTSS 12(BX), Y0
+	VBROADCASTSS 12(BX), Y1
+	VBROADCASTSS 12(DX), Y2
+	VFMADD231PS  Y6, Y2, Y0
+	VFMADD231PS  Y7, Y2, Y1
 	VMOVUPS      Y0, 192(SI)
 	VMOVUPS      Y1, 224(SI)
 
@@ -10107,10 +10422,39 @@ far_done:
 	VZEROUPPER
 	RET
 
-// func roundInputsAVX512(block []float32, x []float32)
-// Requires: AVX, AVX512BW, AVX512DQ, AVX512F
-TEXT ·roundInputsAVX512(SB), NOSPLIT, $0-48
-	MOVQ block_base+0(FP), AX
+// func mixGroupsAVX512(x []float32, y []float32)
+// Requires: AVX, AVX512F
+TEXT ·mixGroupsAVX512(SB), NOSPLIT, $0-48
+	MOVQ         x_base+0(FP), AX
+	MOVQ         y_base+24(FP), CX
+	VBROADCASTSS constant1<>+0(SB), Z0
+	MOVQ         $0x00000040, DX
+	CMPQ         DX, $0x00000001
+	JLT          lines_done
+
+lines:
+	VMOVUPS (AX), Z1
+	VMULPS  Z0, Z1, Z1
+	VMOVUPS (CX), Z2
+	VMULPS  Z0, Z2, Z2
+	VADDPS  Z2, Z1, Z3
+	VMOVUPS Z3, (AX)
+	VSUBPS  Z2, Z1, Z1
+	VMOVUPS Z1, (CX)
+	ADDQ    $0x00000040, AX
+	ADDQ    $0x00000040, CX
+	SUBQ    $0x00000001, DX
+	CMPQ    DX, $0x00000001
+	JGE     lines
+
+lines_done:
+	VZEROUPPER
+	RET
+
+// func measureInputsAVX512(squares []float32, x []float32)
+// Requires: AVX, AVX512DQ, AVX512F
+TEXT ·measureInputsAVX512(SB), NOSPLIT, $0-48
+	MOVQ squares_base+0(FP), AX
 	MOVQ x_base+24(FP), CX
 	MOVQ $0x00000001, DX
 	CMPQ DX, $0x00000001
@@ -10264,148 +10608,15 @@ parts:
 	VMAXPS       Z4, Z3, Z4
 	VADDPS       Z3, Z1, Z1
 	VMAXPS       Z4, Z2, Z2
-	VBROADCASTSS constant1<>+0(SB), Z3
+	VBROADCASTSS constant2<>+0(SB), Z3
 	VMAXPS       Z0, Z1, Z0
 	VMULPS       Z3, Z0, Z0
-	VBROADCASTSS constant2<>+0(SB), Z1
+	VBROADCASTSS constant3<>+0(SB), Z1
 	VMULPS       Z1, Z2, Z1
 	VMAXPS       Z0, Z1, Z0
-
-	// The floor is for zeros, and for squares that have lost precision.
-	VBROADCASTSS constant3<>+0(SB), Z1
+	VMOVUPS      (AX), Z1
 	VMAXPS       Z0, Z1, Z0
-	VSQRTPS      Z0, Z0
-	VMOVUPS      Z0, 640(AX)
-	VBROADCASTSS constant0<>+0(SB), Z1
-	VDIVPS       Z0, Z1, Z0
-	VMOVUPS      tokenBytes<>+0(SB), Z1
-	VBROADCASTSS table16<>+0(SB), Z2
-	VXORPS       Z3, Z3, Z3
-	VMULPS       (CX), Z0, Z4
-	VCVTPS2DQ    Z4, Z4
-	VMULPS       64(CX), Z0, Z5
-	VCVTPS2DQ    Z5, Z5
-	VMULPS       128(CX), Z0, Z6
-	VCVTPS2DQ    Z6, Z6
-	VMULPS       192(CX), Z0, Z7
-	VCVTPS2DQ    Z7, Z7
-	VPACKSSDW    Z7, Z6, Z6
-	VPACKSSDW    Z5, Z4, Z4
-	VPACKSSWB    Z6, Z4, Z4
-	VPSHUFB      Z1, Z4, Z4
-	VMOVUPS      Z4, (AX)
-	VPMADDUBSW   Z4, Z2, Z4
-	VPADDW       Z4, Z3, Z3
-	VMULPS       256(CX), Z0, Z4
-	VCVTPS2DQ    Z4, Z4
-	VMULPS       320(CX), Z0, Z5
-	VCVTPS2DQ    Z5, Z5
-	VMULPS       384(CX), Z0, Z6
-	VCVTPS2DQ    Z6, Z6
-	VMULPS       448(CX), Z0, Z7
-	VCVTPS2DQ    Z7, Z7
-	VPACKSSDW    Z7, Z6, Z6
-	VPACKSSDW    Z5, Z4, Z4
-	VPACKSSWB    Z6, Z4, Z4
-	VPSHUFB      Z1, Z4, Z4
-	VMOVUPS      Z4, 64(AX)
-	VPMADDUBSW   Z4, Z2, Z4
-	VPADDW       Z4, Z3, Z3
-	VMULPS       512(CX), Z0, Z4
-	VCVTPS2DQ    Z4, Z4
-	VMULPS       576(CX), Z0, Z5
-	VCVTPS2DQ    Z5, Z5
-	VMULPS       640(CX), Z0, Z6
-	VCVTPS2DQ    Z6, Z6
-	VMULPS       704(CX), Z0, Z7
-	VCVTPS2DQ    Z7, Z7
-	VPACKSSDW    Z7, Z6, Z6
-	VPACKSSDW    Z5, Z4, Z4
-	VPACKSSWB    Z6, Z4, Z4
-	VPSHUFB      Z1, Z4, Z4
-	VMOVUPS      Z4, 128(AX)
-	VPMADDUBSW   Z4, Z2, Z4
-	VPADDW       Z4, Z3, Z3
-	VMULPS       768(CX), Z0, Z4
-	VCVTPS2DQ    Z4, Z4
-	VMULPS       832(CX), Z0, Z5
-	VCVTPS2DQ    Z5, Z5
-	VMULPS       896(CX), Z0, Z6
-	VCVTPS2DQ    Z6, Z6
-	VMULPS       960(CX), Z0, Z7
-	VCVTPS2DQ    Z7, Z7
-	VPACKSSDW    Z7, Z6, Z6
-	VPACKSSDW    Z5, Z4, Z4
-	VPACKSSWB    Z6, Z4, Z4
-	VPSHUFB      Z1, Z4, Z4
-	VMOVUPS      Z4, 192(AX)
-	VPMADDUBSW   Z4, Z2, Z4
-	VPADDW       Z4, Z3, Z3
-	VMULPS       1024(CX), Z0, Z4
-	VCVTPS2DQ    Z4, Z4
-	VMULPS       1088(CX), Z0, Z5
-	VCVTPS2DQ    Z5, Z5
-	VMULPS       1152(CX), Z0, Z6
-	VCVTPS2DQ    Z6, Z6
-	VMULPS       1216(CX), Z0, Z7
-	VCVTPS2DQ    Z7, Z7
-	VPACKSSDW    Z7, Z6, Z6
-	VPACKSSDW    Z5, Z4, Z4
-	VPACKSSWB    Z6, Z4, Z4
-	VPSHUFB      Z1, Z4, Z4
-	VMOVUPS      Z4, 256(AX)
-	VPMADDUBSW   Z4, Z2, Z4
-	VPADDW       Z4, Z3, Z3
-	VMULPS       1280(CX), Z0, Z4
-	VCVTPS2DQ    Z4, Z4
-	VMULPS       1344(CX), Z0, Z5
-	VCVTPS2DQ    Z5, Z5
-	VMULPS       1408(CX), Z0, Z6
-	VCVTPS2DQ    Z6, Z6
-	VMULPS       1472(CX), Z0, Z7
-	VCVTPS2DQ    Z7, Z7
-	VPACKSSDW    Z7, Z6, Z6
-	VPACKSSDW    Z5, Z4, Z4
-	VPACKSSWB    Z6, Z4, Z4
-	VPSHUFB      Z1, Z4, Z4
-	VMOVUPS      Z4, 320(AX)
-	VPMADDUBSW   Z4, Z2, Z4
-	VPADDW       Z4, Z3, Z3
-	VMULPS       1536(CX), Z0, Z4
-	VCVTPS2DQ    Z4, Z4
-	VMULPS       1600(CX), Z0, Z5
-	VCVTPS2DQ    Z5, Z5
-	VMULPS       1664(CX), Z0, Z6
-	VCVTPS2DQ    Z6, Z6
-	VMULPS       1728(CX), Z0, Z7
-	VCVTPS2DQ    Z7, Z7
-	VPACKSSDW    Z7, Z6, Z6
-	VPACKSSDW    Z5, Z4, Z4
-	VPACKSSWB    Z6, Z4, Z4
-	VPSHUFB      Z1, Z4, Z4
-	VMOVUPS      Z4, 384(AX)
-	VPMADDUBSW   Z4, Z2, Z4
-	VPADDW       Z4, Z3, Z3
-	VMULPS       1792(CX), Z0, Z4
-	VCVTPS2DQ    Z4, Z4
-	VMULPS       1856(CX), Z0, Z5
-	VCVTPS2DQ    Z5, Z5
-	VMULPS       1920(CX), Z0, Z6
-	VCVTPS2DQ    Z6, Z6
-	VMULPS       1984(CX), Z0, Z0
-	VCVTPS2DQ    Z0, Z0
-	VPACKSSDW    Z0, Z6, Z0
-	VPACKSSDW    Z5, Z4, Z4
-	VPACKSSWB    Z0, Z4, Z0
-	VPSHUFB      Z1, Z0, Z0
-	VMOVUPS      Z0, 448(AX)
-	VPMADDUBSW   Z0, Z2, Z0
-	VPADDW       Z0, Z3, Z3
-	VBROADCASTSS table17<>+0(SB), Z0
-	VPMULLW      Z0, Z3, Z1
-	VMOVUPS      Z1, 512(AX)
-	VPMADDWD     Z0, Z3, Z0
-	VMOVUPS      Z0, 576(AX)
+	VMOVUPS      Z0, (AX)
 	ADDQ         $0x00000040, AX
 	ADDQ         $0x00000040, CX
 	SUBQ         $0x00000001, DX
@@ -10416,10 +10627,10 @@ parts_done:
 	VZEROUPPER
 	RET
 
-// func roundWeightsAVX512(block []float32, x []float32)
-// Requires: AVX, AVX512BW, AVX512DQ, AVX512F
-TEXT ·roundWeightsAVX512(SB), NOSPLIT, $0-48
-	MOVQ block_base+0(FP), AX
+// func measureWeightsAVX512(squares []float32, x []float32)
+// Requires: AVX, AVX512DQ, AVX512F
+TEXT ·measureWeightsAVX512(SB), NOSPLIT, $0-48
+	MOVQ squares_base+0(FP), AX
 	MOVQ x_base+24(FP), CX
 	MOVQ $0x00000001, DX
 	CMPQ DX, $0x00000001
@@ -10560,13 +10771,34 @@ parts:
 	VBROADCASTSS constant4<>+0(SB), Z3
 	VMAXPS       Z0, Z1, Z0
 	VMULPS       Z3, Z0, Z0
-	VBROADCASTSS constant2<>+0(SB), Z1
+	VBROADCASTSS constant3<>+0(SB), Z1
 	VMULPS       Z1, Z2, Z1
 	VMAXPS       Z0, Z1, Z0
-
-	// The floor is for zeros, and for squares that have lost precision.
-	VBROADCASTSS constant3<>+0(SB), Z1
+	VMOVUPS      (AX), Z1
 	VMAXPS       Z0, Z1, Z0
+	VMOVUPS      Z0, (AX)
+	ADDQ         $0x00000040, AX
+	ADDQ         $0x00000040, CX
+	SUBQ         $0x00000001, DX
+	CMPQ         DX, $0x00000001
+	JGE          parts
+
+parts_done:
+	VZEROUPPER
+	RET
+
+// func roundBlockAVX512(block []float32, x []float32, squares []float32)
+// Requires: AVX, AVX512BW, AVX512DQ, AVX512F
+TEXT ·roundBlockAVX512(SB), NOSPLIT, $0-72
+	MOVQ block_base+0(FP), AX
+	MOVQ x_base+24(FP), CX
+	MOVQ squares_base+48(FP), DX
+	MOVQ $0x00000001, BX
+	CMPQ BX, $0x00000001
+	JLT  parts_done
+
+parts:
+	VMOVUPS      (DX), Z0
 	VSQRTPS      Z0, Z0
 	VMOVUPS      Z0, 640(AX)
 	VBROADCASTSS constant0<>+0(SB), Z1
@@ -10701,8 +10933,9 @@ parts:
 	VMOVUPS      Z0, 576(AX)
 	ADDQ         $0x00000040, AX
 	ADDQ         $0x00000040, CX
-	SUBQ         $0x00000001, DX
-	CMPQ         DX, $0x00000001
+	ADDQ         $0x00000040, DX
+	SUBQ         $0x00000001, BX
+	CMPQ         BX, $0x00000001
 	JGE          parts
 
 parts_done:
@@ -10869,6 +11102,14 @@ rows_0_blocks:
 	JGE          rows_0_blocks
 
 rows_0_blocks_done:
+	VMOVUPS      (DI), Z4
+	VMULPS       Z0, Z4, Z0
+	VMOVUPS      (DI), Z4
+	VMULPS       Z1, Z4, Z1
+	VMOVUPS      (DI), Z4
+	VMULPS       Z2, Z4, Z2
+	VMOVUPS      (DI), Z4
+	VMULPS       Z3, Z4, Z3
 	CMPB         add+72(FP), $0x00
 	JEQ          rows_0_bias
 	VMOVUPS      (SI), Z4
@@ -11051,6 +11292,195 @@ rows_0_blocks:
 	JGE          rows_0_blocks
 
 rows_0_blocks_done:
+	VMOVUPS      (DI), Z4
+	VMULPS       Z0, Z4, Z0
+	VMOVUPS      (DI), Z4
+	VMULPS       Z1, Z4, Z1
+	VMOVUPS      (DI), Z4
+	VMULPS       Z2, Z4, Z2
+	VMOVUPS      (DI), Z4
+	VMULPS       Z3, Z4, Z3
+	CMPB         add+72(FP), $0x00
+	JEQ          rows_0_bias
+	VMOVUPS      (SI), Z4
+	VBROADCASTSS (DX), Z5
+	VFMADD231PS  Z0, Z5, Z4
+	VMOVUPS      Z4, (SI)
+	VMOVUPS      64(SI), Z0
+	VBROADCASTSS 4(DX), Z4
+	VFMADD231PS  Z1, Z4, Z0
+	VMOVUPS      Z0, 64(SI)
+	VMOVUPS      128(SI), Z0
+	VBROADCASTSS 8(DX), Z1
+	VFMADD231PS  Z2, Z1, Z0
+	VMOVUPS      Z0, 128(SI)
+	VMOVUPS      192(SI), Z0
+	VBROADCASTSS 12(DX), Z1
+	VFMADD231PS  Z3, Z1, Z0
+	VMOVUPS      Z0, 192(SI)
+	JMP          rows_0_finished
+
+rows_0_bias:
+	VBROADCASTSS (BX), Z4
+	VBROADCASTSS (DX), Z5
+	VFMADD231PS  Z0, Z5, Z4
+	VMOVUPS      Z4, (SI)
+	VBROADCASTSS 4(BX), Z0
+	VBROADCASTSS 4(DX), Z4
+	VFMADD231PS  Z1, Z4, Z0
+	VMOVUPS      Z0, 64(SI)
+	VBROADCASTSS 8(BX), Z0
+	VBROADCASTSS 8(DX), Z1
+	VFMADD231PS  Z2, Z1, Z0
+	VMOVUPS      Z0, 128(SI)
+	VBROADCASTSS 12(BX), Z0
+	VBROADCASTSS 12(DX), Z1
+	VFMADD231PS  Z3, Z1, Z0
+	VMOVUPS      Z0, 192(SI)
+
+rows_0_finished:
+	ADDQ $0x00000100, SI
+	ADDQ $0x00000010, DX
+	ADDQ $0x00000010, BX
+	SUBQ $0x00000004, rows+0(FP)
+	CMPQ rows+0(FP), $0x00000004
+	JGE  rows
+
+rows_done:
+	VZEROUPPER
+	RET
+
+// func multiplyCoarse1VNNIAVX512(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
+// Requires: AVX, AVX512DQ, AVX512F, AVX512VNNI, MMX+
+TEXT ·multiplyCoarse1VNNIAVX512(SB), NOSPLIT, $0-88
+	MOVQ a+16(FP), AX
+	MOVQ ahead+80(FP), CX
+	MOVQ scales+24(FP), DX
+	MOVQ bias+64(FP), BX
+	MOVQ c+48(FP), SI
+	MOVQ cStride+56(FP), DI
+	SHLQ $0x02, DI
+	CMPQ rows+0(FP), $0x00000004
+	JLT  rows_done
+
+rows:
+	VXORPS  Z0, Z0, Z0
+	VMOVUPS Z0, Z0
+	VXORPS  Z1, Z1, Z1
+	VMOVUPS Z1, Z1
+	VXORPS  Z2, Z2, Z2
+	VMOVUPS Z2, Z2
+	VXORPS  Z3, Z3, Z3
+	VMOVUPS Z3, Z3
+	MOVQ    b+32(FP), DI
+	MOVQ    bStride+40(FP), R8
+	SHLQ    $0x02, R8
+	MOVQ    blocks+8(FP), R8
+	CMPQ    R8, $0x00000001
+	JLT     rows_0_blocks_done
+
+rows_0_blocks:
+	PREFETCHT1   (CX)
+	ADDQ         $0x00000040, CX
+	VMOVUPS      (DI), Z4
+	VBROADCASTSS (AX), Z5
+	VPDPBUSD     Z4, Z5, Z0
+	VBROADCASTSS 4(AX), Z5
+	VPDPBUSD     Z4, Z5, Z1
+	VBROADCASTSS 8(AX), Z5
+	VPDPBUSD     Z4, Z5, Z2
+	VBROADCASTSS 12(AX), Z5
+	VPDPBUSD     Z4, Z5, Z3
+	VMOVUPS      64(DI), Z4
+	VBROADCASTSS 16(AX), Z5
+	VPDPBUSD     Z4, Z5, Z0
+	VBROADCASTSS 20(AX), Z5
+	VPDPBUSD     Z4, Z5, Z1
+	VBROADCASTSS 24(AX), Z5
+	VPDPBUSD     Z4, Z5, Z2
+	VBROADCASTSS 28(AX), Z5
+	VPDPBUSD     Z4, Z5, Z3
+	VMOVUPS      128(DI), Z4
+	VBROADCASTSS 32(AX), Z5
+	VPDPBUSD     Z4, Z5, Z0
+	VBROADCASTSS 36(AX), Z5
+	VPDPBUSD     Z4, Z5, Z1
+	VBROADCASTSS 40(AX), Z5
+	VPDPBUSD     Z4, Z5, Z2
+	VBROADCASTSS 44(AX), Z5
+	VPDPBUSD     Z4, Z5, Z3
+	VMOVUPS      192(DI), Z4
+	VBROADCASTSS 48(AX), Z5
+	VPDPBUSD     Z4, Z5, Z0
+	VBROADCASTSS 52(AX), Z5
+	VPDPBUSD     Z4, Z5, Z1
+	VBROADCASTSS 56(AX), Z5
+	VPDPBUSD     Z4, Z5, Z2
+	VBROADCASTSS 60(AX), Z5
+	VPDPBUSD     Z4, Z5, Z3
+	VMOVUPS      256(DI), Z4
+	VBROADCASTSS 64(AX), Z5
+	VPDPBUSD     Z4, Z5, Z0
+	VBROADCASTSS 68(AX), Z5
+	VPDPBUSD     Z4, Z5, Z1
+	VBROADCASTSS 72(AX), Z5
+	VPDPBUSD     Z4, Z5, Z2
+	VBROADCASTSS 76(AX), Z5
+	VPDPBUSD     Z4, Z5, Z3
+	VMOVUPS      320(DI), Z4
+	VBROADCASTSS 80(AX), Z5
+	VPDPBUSD     Z4, Z5, Z0
+	VBROADCASTSS 84(AX), Z5
+	VPDPBUSD     Z4, Z5, Z1
+	VBROADCASTSS 88(AX), Z5
+	VPDPBUSD     Z4, Z5, Z2
+	VBROADCASTSS 92(AX), Z5
+	VPDPBUSD     Z4, Z5, Z3
+	VMOVUPS      384(DI), Z4
+	VBROADCASTSS 96(AX), Z5
+	VPDPBUSD     Z4, Z5, Z0
+	VBROADCASTSS 100(AX), Z5
+	VPDPBUSD     Z4, Z5, Z1
+	VBROADCASTSS 104(AX), Z5
+	VPDPBUSD     Z4, Z5, Z2
+	VBROADCASTSS 108(AX), Z5
+	VPDPBUSD     Z4, Z5, Z3
+	VMOVUPS      448(DI), Z4
+	VBROADCASTSS 112(AX), Z5
+	VPDPBUSD     Z4, Z5, Z0
+	VBROADCASTSS 116(AX), Z5
+	VPDPBUSD     Z4, Z5, Z1
+	VBROADCASTSS 120(AX), Z5
+	VPDPBUSD     Z4, Z5, Z2
+	VBROADCASTSS 124(AX), Z5
+	VPDPBUSD     Z4, Z5, Z3
+	ADDQ         $0x000000a0, AX
+	ADDQ         $0x000002c0, DI
+	SUBQ         $0x00000001, R8
+	CMPQ         R8, $0x00000001
+	JGE          rows_0_blocks
+
+rows_0_blocks_done:
+	VMOVUPS      64(DI), Z4
+	VPADDD       Z4, Z0, Z0
+	VCVTDQ2PS    Z0, Z0
+	VMOVUPS      64(DI), Z4
+	VPADDD       Z4, Z1, Z1
+	VCVTDQ2PS    Z1, Z1
+	VMOVUPS      64(DI), Z4
+	VPADDD       Z4, Z2, Z2
+	VCVTDQ2PS    Z2, Z2
+	VMOVUPS      64(DI), Z4
+	VPADDD       Z4, Z3, Z3
+	VCVTDQ2PS    Z3, Z3
+	VMOVUPS      (DI), Z4
+	VMULPS       Z0, Z4, Z0
+	VMOVUPS      (DI), Z4
+	VMULPS       Z1, Z4, Z1
+	VMOVUPS      (DI), Z4
+	VMULPS       Z2, Z4, Z2
+	VMOVUPS      (DI), Z4
+	VMULPS       Z3, Z4, Z3
 	CMPB         add+72(FP), $0x00
 	JEQ          rows_0_bias
 	VMOVUPS      (SI), Z4
@@ -11350,6 +11780,22 @@ rows_0_blocks:
 	JGE          rows_0_blocks
 
 rows_0_blocks_done:
+	VMOVUPS      (R8), Z8
+	VMOVUPS      (R8)(R9*1), Z9
+	VMULPS       Z0, Z8, Z0
+	VMULPS       Z1, Z9, Z1
+	VMOVUPS      (R8), Z8
+	VMOVUPS      (R8)(R9*1), Z9
+	VMULPS       Z2, Z8, Z2
+	VMULPS       Z3, Z9, Z3
+	VMOVUPS      (R8), Z8
+	VMOVUPS      (R8)(R9*1), Z9
+	VMULPS       Z4, Z8, Z4
+	VMULPS       Z5, Z9, Z5
+	VMOVUPS      (R8), Z8
+	VMOVUPS      (R8)(R9*1), Z9
+	VMULPS       Z6, Z8, Z6
+	VMULPS       Z7, Z9, Z7
 	CMPB         add+72(FP), $0x00
 	JEQ          rows_0_bias
 	VMOVUPS      (SI), Z8
@@ -11617,6 +12063,291 @@ rows_0_blocks:
 	JGE          rows_0_blocks
 
 rows_0_blocks_done:
+	VMOVUPS      (R8), Z8
+	VMOVUPS      (R8)(R9*1), Z9
+	VMULPS       Z0, Z8, Z0
+	VMULPS       Z1, Z9, Z1
+	VMOVUPS      (R8), Z8
+	VMOVUPS      (R8)(R9*1), Z9
+	VMULPS       Z2, Z8, Z2
+	VMULPS       Z3, Z9, Z3
+	VMOVUPS      (R8), Z8
+	VMOVUPS      (R8)(R9*1), Z9
+	VMULPS       Z4, Z8, Z4
+	VMULPS       Z5, Z9, Z5
+	VMOVUPS      (R8), Z8
+	VMOVUPS      (R8)(R9*1), Z9
+	VMULPS       Z6, Z8, Z6
+	VMULPS       Z7, Z9, Z7
+	CMPB         add+72(FP), $0x00
+	JEQ          rows_0_bias
+	VMOVUPS      (SI), Z8
+	VMOVUPS      (SI)(DI*1), Z9
+	VBROADCASTSS (DX), Z10
+	VFMADD231PS  Z0, Z10, Z8
+	VFMADD231PS  Z1, Z10, Z9
+	VMOVUPS      Z8, (SI)
+	VMOVUPS      Z9, (SI)(DI*1)
+	VMOVUPS      64(SI), Z0
+	VMOVUPS      64(SI)(DI*1), Z1
+	VBROADCASTSS 4(DX), Z8
+	VFMADD231PS  Z2, Z8, Z0
+	VFMADD231PS  Z3, Z8, Z1
+	VMOVUPS      Z0, 64(SI)
+	VMOVUPS      Z1, 64(SI)(DI*1)
+	VMOVUPS      128(SI), Z0
+	VMOVUPS      128(SI)(DI*1), Z1
+	VBROADCASTSS 8(DX), Z2
+	VFMADD231PS  Z4, Z2, Z0
+	VFMADD231PS  Z5, Z2, Z1
+	VMOVUPS      Z0, 128(SI)
+	VMOVUPS      Z1, 128(SI)(DI*1)
+	VMOVUPS      192(SI), Z0
+	VMOVUPS      192(SI)(DI*1), Z1
+	VBROADCASTSS 12(DX), Z2
+	VFMADD231PS  Z6, Z2, Z0
+	VFMADD231PS  Z7, Z2, Z1
+	VMOVUPS      Z0, 192(SI)
+	VMOVUPS      Z1, 192(SI)(DI*1)
+	JMP          rows_0_finished
+
+rows_0_bias:
+	VBROADCASTSS (BX), Z8
+	VBROADCASTSS (BX), Z9
+	VBROADCASTSS (DX), Z10
+	VFMADD231PS  Z0, Z10, Z8
+	VFMADD231PS  Z1, Z10, Z9
+	VMOVUPS      Z8, (SI)
+	VMOVUPS      Z9, (SI)(DI*1)
+	VBROADCASTSS 4(BX), Z0
+	VBROADCASTSS 4(BX), Z1
+	VBROADCASTSS 4(DX), Z8
+	VFMADD231PS  Z2, Z8, Z0
+	VFMADD231PS  Z3, Z8, Z1
+	VMOVUPS      Z0, 64(SI)
+	VMOVUPS      Z1, 64(SI)(DI*1)
+	VBROADCASTSS 8(BX), Z0
+	VBROADCASTSS 8(BX), Z1
+	VBROADCASTSS 8(DX), Z2
+	VFMADD231PS  Z4, Z2, Z0
+	VFMADD231PS  Z5, Z2, Z1
+	VMOVUPS      Z0, 128(SI)
+	VMOVUPS      Z1, 128(SI)(DI*1)
+	VBROADCASTSS 12(BX), Z0
+	VBROADCASTSS 12(BX), Z1
+	VBROADCASTSS 12(DX), Z2
+	VFMADD231PS  Z6, Z2, Z0
+	VFMADD231PS  Z7, Z2, Z1
+	VMOVUPS      Z0, 192(SI)
+	VMOVUPS      Z1, 192(SI)(DI*1)
+
+rows_0_finished:
+	ADDQ $0x00000100, SI
+	ADDQ $0x00000010, DX
+	ADDQ $0x00000010, BX
+	SUBQ $0x00000004, rows+0(FP)
+	CMPQ rows+0(FP), $0x00000004
+	JGE  rows
+
+rows_done:
+	VZEROUPPER
+	RET
+
+// func multiplyCoarse2VNNIAVX512(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
+// Requires: AVX, AVX512DQ, AVX512F, AVX512VNNI, MMX+
+TEXT ·multiplyCoarse2VNNIAVX512(SB), NOSPLIT, $0-88
+	MOVQ a+16(FP), AX
+	MOVQ ahead+80(FP), CX
+	MOVQ scales+24(FP), DX
+	MOVQ bias+64(FP), BX
+	MOVQ c+48(FP), SI
+	MOVQ cStride+56(FP), DI
+	SHLQ $0x02, DI
+	CMPQ rows+0(FP), $0x00000004
+	JLT  rows_done
+
+rows:
+	VXORPS  Z1, Z1, Z1
+	VMOVUPS Z1, Z0
+	VMOVUPS Z1, Z1
+	VXORPS  Z3, Z3, Z3
+	VMOVUPS Z3, Z2
+	VMOVUPS Z3, Z3
+	VXORPS  Z5, Z5, Z5
+	VMOVUPS Z5, Z4
+	VMOVUPS Z5, Z5
+	VXORPS  Z7, Z7, Z7
+	VMOVUPS Z7, Z6
+	VMOVUPS Z7, Z7
+	MOVQ    b+32(FP), R8
+	MOVQ    bStride+40(FP), R9
+	SHLQ    $0x02, R9
+	MOVQ    blocks+8(FP), R10
+	CMPQ    R10, $0x00000001
+	JLT     rows_0_blocks_done
+
+rows_0_blocks:
+	PREFETCHT1   (CX)
+	ADDQ         $0x00000040, CX
+	VMOVUPS      (R8), Z8
+	VMOVUPS      (R8)(R9*1), Z9
+	VBROADCASTSS (AX), Z10
+	VPDPBUSD     Z8, Z10, Z0
+	VPDPBUSD     Z9, Z10, Z1
+	VBROADCASTSS 4(AX), Z10
+	VPDPBUSD     Z8, Z10, Z2
+	VPDPBUSD     Z9, Z10, Z3
+	VBROADCASTSS 8(AX), Z10
+	VPDPBUSD     Z8, Z10, Z4
+	VPDPBUSD     Z9, Z10, Z5
+	VBROADCASTSS 12(AX), Z10
+	VPDPBUSD     Z8, Z10, Z6
+	VPDPBUSD     Z9, Z10, Z7
+	VMOVUPS      64(R8), Z8
+	VMOVUPS      64(R8)(R9*1), Z9
+	VBROADCASTSS 16(AX), Z10
+	VPDPBUSD     Z8, Z10, Z0
+	VPDPBUSD     Z9, Z10, Z1
+	VBROADCASTSS 20(AX), Z10
+	VPDPBUSD     Z8, Z10, Z2
+	VPDPBUSD     Z9, Z10, Z3
+	VBROADCASTSS 24(AX), Z10
+	VPDPBUSD     Z8, Z10, Z4
+	VPDPBUSD     Z9, Z10, Z5
+	VBROADCASTSS 28(AX), Z10
+	VPDPBUSD     Z8, Z10, Z6
+	VPDPBUSD     Z9, Z10, Z7
+	VMOVUPS      128(R8), Z8
+	VMOVUPS      128(R8)(R9*1), Z9
+	VBROADCASTSS 32(AX), Z10
+	VPDPBUSD     Z8, Z10, Z0
+	VPDPBUSD     Z9, Z10, Z1
+	VBROADCASTSS 36(AX), Z10
+	VPDPBUSD     Z8, Z10, Z2
+	VPDPBUSD     Z9, Z10, Z3
+	VBROADCASTSS 40(AX), Z10
+	VPDPBUSD     Z8, Z10, Z4
+	VPDPBUSD     Z9, Z10, Z5
+	VBROADCASTSS 44(AX), Z10
+	VPDPBUSD     Z8, Z10, Z6
+	VPDPBUSD     Z9, Z10, Z7
+	VMOVUPS      192(R8), Z8
+	VMOVUPS      192(R8)(R9*1), Z9
+	VBROADCASTSS 48(AX), Z10
+	VPDPBUSD     Z8, Z10, Z0
+	VPDPBUSD     Z9, Z10, Z1
+	VBROADCASTSS 52(AX), Z10
+	VPDPBUSD     Z8, Z10, Z2
+	VPDPBUSD     Z9, Z10, Z3
+	VBROADCASTSS 56(AX), Z10
+	VPDPBUSD     Z8, Z10, Z4
+	VPDPBUSD     Z9, Z10, Z5
+	VBROADCASTSS 60(AX), Z10
+	VPDPBUSD     Z8, Z10, Z6
+	VPDPBUSD     Z9, Z10, Z7
+	VMOVUPS      256(R8), Z8
+	VMOVUPS      256(R8)(R9*1), Z9
+	VBROADCASTSS 64(AX), Z10
+	VPDPBUSD     Z8, Z10, Z0
+	VPDPBUSD     Z9, Z10, Z1
+	VBROADCASTSS 68(AX), Z10
+	VPDPBUSD     Z8, Z10, Z2
+	VPDPBUSD     Z9, Z10, Z3
+	VBROADCASTSS 72(AX), Z10
+	VPDPBUSD     Z8, Z10, Z4
+	VPDPBUSD     Z9, Z10, Z5
+	VBROADCASTSS 76(AX), Z10
+	VPDPBUSD     Z8, Z10, Z6
+	VPDPBUSD     Z9, Z10, Z7
+	VMOVUPS      320(R8), Z8
+	VMOVUPS      320(R8)(R9*1), Z9
+	VBROADCASTSS 80(AX), Z10
+	VPDPBUSD     Z8, Z10, Z0
+	VPDPBUSD     Z9, Z10, Z1
+	VBROADCASTSS 84(AX), Z10
+	VPDPBUSD     Z8, Z10, Z2
+	VPDPBUSD     Z9, Z10, Z3
+	VBROADCASTSS 88(AX), Z10
+	VPDPBUSD     Z8, Z10, Z4
+	VPDPBUSD     Z9, Z10, Z5
+	VBROADCASTSS 92(AX), Z10
+	VPDPBUSD     Z8, Z10, Z6
+	VPDPBUSD     Z9, Z10, Z7
+	VMOVUPS      384(R8), Z8
+	VMOVUPS      384(R8)(R9*1), Z9
+	VBROADCASTSS 96(AX), Z10
+	VPDPBUSD     Z8, Z10, Z0
+	VPDPBUSD     Z9, Z10, Z1
+	VBROADCASTSS 100(AX), Z10
+	VPDPBUSD     Z8, Z10, Z2
+	VPDPBUSD     Z9, Z10, Z3
+	VBROADCASTSS 104(AX), Z10
+	VPDPBUSD     Z8, Z10, Z4
+	VPDPBUSD     Z9, Z10, Z5
+	VBROADCASTSS 108(AX), Z10
+	VPDPBUSD     Z8, Z10, Z6
+	VPDPBUSD     Z9, Z10, Z7
+	VMOVUPS      448(R8), Z8
+	VMOVUPS      448(R8)(R9*1), Z9
+	VBROADCASTSS 112(AX), Z10
+	VPDPBUSD     Z8, Z10, Z0
+	VPDPBUSD     Z9, Z10, Z1
+	VBROADCASTSS 116(AX), Z10
+	VPDPBUSD     Z8, Z10, Z2
+	VPDPBUSD     Z9, Z10, Z3
+	VBROADCASTSS 120(AX), Z10
+	VPDPBUSD     Z8, Z10, Z4
+	VPDPBUSD     Z9, Z10, Z5
+	VBROADCASTSS 124(AX), Z10
+	VPDPBUSD     Z8, Z10, Z6
+	VPDPBUSD     Z9, Z10, Z7
+	ADDQ         $0x000000a0, AX
+	ADDQ         $0x000002c0, R8
+	SUBQ         $0x00000001, R10
+	CMPQ         R10, $0x00000001
+	JGE          rows_0_blocks
+
+rows_0_blocks_done:
+	VMOVUPS      64(R8), Z8
+	VMOVUPS      64(R8)(R9*1), Z9
+	VPADDD       Z8, Z0, Z0
+	VPADDD       Z9, Z1, Z1
+	VCVTDQ2PS    Z0, Z0
+	VCVTDQ2PS    Z1, Z1
+	VMOVUPS      64(R8), Z8
+	VMOVUPS      64(R8)(R9*1), Z9
+	VPADDD       Z8, Z2, Z2
+	VPADDD       Z9, Z3, Z3
+	VCVTDQ2PS    Z2, Z2
+	VCVTDQ2PS    Z3, Z3
+	VMOVUPS      64(R8), Z8
+	VMOVUPS      64(R8)(R9*1), Z9
+	VPADDD       Z8, Z4, Z4
+	VPADDD       Z9, Z5, Z5
+	VCVTDQ2PS    Z4, Z4
+	VCVTDQ2PS    Z5, Z5
+	VMOVUPS      64(R8), Z8
+	VMOVUPS      64(R8)(R9*1), Z9
+	VPADDD       Z8, Z6, Z6
+	VPADDD       Z9, Z7, Z7
+	VCVTDQ2PS    Z6, Z6
+	VCVTDQ2PS    Z7, Z7
+	VMOVUPS      (R8), Z8
+	VMOVUPS      (R8)(R9*1), Z9
+	VMULPS       Z0, Z8, Z0
+	VMULPS       Z1, Z9, Z1
+	VMOVUPS      (R8), Z8
+	VMOVUPS      (R8)(R9*1), Z9
+	VMULPS       Z2, Z8, Z2
+	VMULPS       Z3, Z9, Z3
+	VMOVUPS      (R8), Z8
+	VMOVUPS      (R8)(R9*1), Z9
+	VMULPS       Z4, Z8, Z4
+	VMULPS       Z5, Z9, Z5
+	VMOVUPS      (R8), Z8
+	VMOVUPS      (R8)(R9*1), Z9
+	VMULPS       Z6, Z8, Z6
+	VMULPS       Z7, Z9, Z7
 	CMPB         add+72(FP), $0x00
 	JEQ          rows_0_bias
 	VMOVUPS      (SI), Z8
@@ -12029,6 +12760,30 @@ rows_0_blocks:
 	JGE          rows_0_blocks
 
 rows_0_blocks_done:
+	VMOVUPS      (R8), Z12
+	VMOVUPS      (R8)(R9*1), Z13
+	VMOVUPS      (R8)(R9*2), Z14
+	VMULPS       Z0, Z12, Z0
+	VMULPS       Z1, Z13, Z1
+	VMULPS       Z2, Z14, Z2
+	VMOVUPS      (R8), Z12
+	VMOVUPS      (R8)(R9*1), Z13
+	VMOVUPS      (R8)(R9*2), Z14
+	VMULPS       Z3, Z12, Z3
+	VMULPS       Z4, Z13, Z4
+	VMULPS       Z5, Z14, Z5
+	VMOVUPS      (R8), Z12
+	VMOVUPS      (R8)(R9*1), Z13
+	VMOVUPS      (R8)(R9*2), Z14
+	VMULPS       Z6, Z12, Z6
+	VMULPS       Z7, Z13, Z7
+	VMULPS       Z8, Z14, Z8
+	VMOVUPS      (R8), Z12
+	VMOVUPS      (R8)(R9*1), Z13
+	VMOVUPS      (R8)(R9*2), Z14
+	VMULPS       Z9, Z12, Z9
+	VMULPS       Z10, Z13, Z10
+	VMULPS       Z11, Z14, Z11
 	CMPB         add+72(FP), $0x00
 	JEQ          rows_0_bias
 	VMOVUPS      (SI), Z12
@@ -12381,6 +13136,387 @@ rows_0_blocks:
 	JGE          rows_0_blocks
 
 rows_0_blocks_done:
+	VMOVUPS      (R8), Z12
+	VMOVUPS      (R8)(R9*1), Z13
+	VMOVUPS      (R8)(R9*2), Z14
+	VMULPS       Z0, Z12, Z0
+	VMULPS       Z1, Z13, Z1
+	VMULPS       Z2, Z14, Z2
+	VMOVUPS      (R8), Z12
+	VMOVUPS      (R8)(R9*1), Z13
+	VMOVUPS      (R8)(R9*2), Z14
+	VMULPS       Z3, Z12, Z3
+	VMULPS       Z4, Z13, Z4
+	VMULPS       Z5, Z14, Z5
+	VMOVUPS      (R8), Z12
+	VMOVUPS      (R8)(R9*1), Z13
+	VMOVUPS      (R8)(R9*2), Z14
+	VMULPS       Z6, Z12, Z6
+	VMULPS       Z7, Z13, Z7
+	VMULPS       Z8, Z14, Z8
+	VMOVUPS      (R8), Z12
+	VMOVUPS      (R8)(R9*1), Z13
+	VMOVUPS      (R8)(R9*2), Z14
+	VMULPS       Z9, Z12, Z9
+	VMULPS       Z10, Z13, Z10
+	VMULPS       Z11, Z14, Z11
+	CMPB         add+72(FP), $0x00
+	JEQ          rows_0_bias
+	VMOVUPS      (SI), Z12
+	VMOVUPS      (SI)(DI*1), Z13
+	VMOVUPS      (SI)(DI*2), Z14
+	VBROADCASTSS (DX), Z15
+	VFMADD231PS  Z0, Z15, Z12
+	VFMADD231PS  Z1, Z15, Z13
+	VFMADD231PS  Z2, Z15, Z14
+	VMOVUPS      Z12, (SI)
+	VMOVUPS      Z13, (SI)(DI*1)
+	VMOVUPS      Z14, (SI)(DI*2)
+	VMOVUPS      64(SI), Z0
+	VMOVUPS      64(SI)(DI*1), Z1
+	VMOVUPS      64(SI)(DI*2), Z2
+	VBROADCASTSS 4(DX), Z12
+	VFMADD231PS  Z3, Z12, Z0
+	VFMADD231PS  Z4, Z12, Z1
+	VFMADD231PS  Z5, Z12, Z2
+	VMOVUPS      Z0, 64(SI)
+	VMOVUPS      Z1, 64(SI)(DI*1)
+	VMOVUPS      Z2, 64(SI)(DI*2)
+	VMOVUPS      128(SI), Z0
+	VMOVUPS      128(SI)(DI*1), Z1
+	VMOVUPS      128(SI)(DI*2), Z2
+	VBROADCASTSS 8(DX), Z3
+	VFMADD231PS  Z6, Z3, Z0
+	VFMADD231PS  Z7, Z3, Z1
+	VFMADD231PS  Z8, Z3, Z2
+	VMOVUPS      Z0, 128(SI)
+	VMOVUPS      Z1, 128(SI)(DI*1)
+	VMOVUPS      Z2, 128(SI)(DI*2)
+	VMOVUPS      192(SI), Z0
+	VMOVUPS      192(SI)(DI*1), Z1
+	VMOVUPS      192(SI)(DI*2), Z2
+	VBROADCASTSS 12(DX), Z3
+	VFMADD231PS  Z9, Z3, Z0
+	VFMADD231PS  Z10, Z3, Z1
+	VFMADD231PS  Z11, Z3, Z2
+	VMOVUPS      Z0, 192(SI)
+	VMOVUPS      Z1, 192(SI)(DI*1)
+	VMOVUPS      Z2, 192(SI)(DI*2)
+	JMP          rows_0_finished
+
+rows_0_bias:
+	VBROADCASTSS (BX), Z12
+	VBROADCASTSS (BX), Z13
+	VBROADCASTSS (BX), Z14
+	VBROADCASTSS (DX), Z15
+	VFMADD231PS  Z0, Z15, Z12
+	VFMADD231PS  Z1, Z15, Z13
+	VFMADD231PS  Z2, Z15, Z14
+	VMOVUPS      Z12, (SI)
+	VMOVUPS      Z13, (SI)(DI*1)
+	VMOVUPS      Z14, (SI)(DI*2)
+	VBROADCASTSS 4(BX), Z0
+	VBROADCASTSS 4(BX), Z1
+	VBROADCASTSS 4(BX), Z2
+	VBROADCASTSS 4(DX), Z12
+	VFMADD231PS  Z3, Z12, Z0
+	VFMADD231PS  Z4, Z12, Z1
+	VFMADD231PS  Z5, Z12, Z2
+	VMOVUPS      Z0, 64(SI)
+	VMOVUPS      Z1, 64(SI)(DI*1)
+	VMOVUPS      Z2, 64(SI)(DI*2)
+	VBROADCASTSS 8(BX), Z0
+	VBROADCASTSS 8(BX), Z1
+	VBROADCASTSS 8(BX), Z2
+	VBROADCASTSS 8(DX), Z3
+	VFMADD231PS  Z6, Z3, Z0
+	VFMADD231PS  Z7, Z3, Z1
+	VFMADD231PS  Z8, Z3, Z2
+	VMOVUPS      Z0, 128(SI)
+	VMOVUPS      Z1, 128(SI)(DI*1)
+	VMOVUPS      Z2, 128(SI)(DI*2)
+	VBROADCASTSS 12(BX), Z0
+	VBROADCASTSS 12(BX), Z1
+	VBROADCASTSS 12(BX), Z2
+	VBROADCASTSS 12(DX), Z3
+	VFMADD231PS  Z9, Z3, Z0
+	VFMADD231PS  Z10, Z3, Z1
+	VFMADD231PS  Z11, Z3, Z2
+	VMOVUPS      Z0, 192(SI)
+	VMOVUPS      Z1, 192(SI)(DI*1)
+	VMOVUPS      Z2, 192(SI)(DI*2)
+
+rows_0_finished:
+	ADDQ $0x00000100, SI
+	ADDQ $0x00000010, DX
+	ADDQ $0x00000010, BX
+	SUBQ $0x00000004, rows+0(FP)
+	CMPQ rows+0(FP), $0x00000004
+	JGE  rows
+
+rows_done:
+	VZEROUPPER
+	RET
+
+// func multiplyCoarse3VNNIAVX512(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
+// Requires: AVX, AVX512DQ, AVX512F, AVX512VNNI, MMX+
+TEXT ·multiplyCoarse3VNNIAVX512(SB), NOSPLIT, $0-88
+	MOVQ a+16(FP), AX
+	MOVQ ahead+80(FP), CX
+	MOVQ scales+24(FP), DX
+	MOVQ bias+64(FP), BX
+	MOVQ c+48(FP), SI
+	MOVQ cStride+56(FP), DI
+	SHLQ $0x02, DI
+	CMPQ rows+0(FP), $0x00000004
+	JLT  rows_done
+
+rows:
+	VXORPS  Z2, Z2, Z2
+	VMOVUPS Z2, Z0
+	VMOVUPS Z2, Z1
+	VMOVUPS Z2, Z2
+	VXORPS  Z5, Z5, Z5
+	VMOVUPS Z5, Z3
+	VMOVUPS Z5, Z4
+	VMOVUPS Z5, Z5
+	VXORPS  Z8, Z8, Z8
+	VMOVUPS Z8, Z6
+	VMOVUPS Z8, Z7
+	VMOVUPS Z8, Z8
+	VXORPS  Z11, Z11, Z11
+	VMOVUPS Z11, Z9
+	VMOVUPS Z11, Z10
+	VMOVUPS Z11, Z11
+	MOVQ    b+32(FP), R8
+	MOVQ    bStride+40(FP), R9
+	SHLQ    $0x02, R9
+	MOVQ    blocks+8(FP), R10
+	CMPQ    R10, $0x00000001
+	JLT     rows_0_blocks_done
+
+rows_0_blocks:
+	PREFETCHT1   (CX)
+	ADDQ         $0x00000040, CX
+	VMOVUPS      (R8), Z12
+	VMOVUPS      (R8)(R9*1), Z13
+	VMOVUPS      (R8)(R9*2), Z14
+	VBROADCASTSS (AX), Z15
+	VPDPBUSD     Z12, Z15, Z0
+	VPDPBUSD     Z13, Z15, Z1
+	VPDPBUSD     Z14, Z15, Z2
+	VBROADCASTSS 4(AX), Z15
+	VPDPBUSD     Z12, Z15, Z3
+	VPDPBUSD     Z13, Z15, Z4
+	VPDPBUSD     Z14, Z15, Z5
+	VBROADCASTSS 8(AX), Z15
+	VPDPBUSD     Z12, Z15, Z6
+	VPDPBUSD     Z13, Z15, Z7
+	VPDPBUSD     Z14, Z15, Z8
+	VBROADCASTSS 12(AX), Z15
+	VPDPBUSD     Z12, Z15, Z9
+	VPDPBUSD     Z13, Z15, Z10
+	VPDPBUSD     Z14, Z15, Z11
+	VMOVUPS      64(R8), Z12
+	VMOVUPS      64(R8)(R9*1), Z13
+	VMOVUPS      64(R8)(R9*2), Z14
+	VBROADCASTSS 16(AX), Z15
+	VPDPBUSD     Z12, Z15, Z0
+	VPDPBUSD     Z13, Z15, Z1
+	VPDPBUSD     Z14, Z15, Z2
+	VBROADCASTSS 20(AX), Z15
+	VPDPBUSD     Z12, Z15, Z3
+	VPDPBUSD     Z13, Z15, Z4
+	VPDPBUSD     Z14, Z15, Z5
+	VBROADCASTSS 24(AX), Z15
+	VPDPBUSD     Z12, Z15, Z6
+	VPDPBUSD     Z13, Z15, Z7
+	VPDPBUSD     Z14, Z15, Z8
+	VBROADCASTSS 28(AX), Z15
+	VPDPBUSD     Z12, Z15, Z9
+	VPDPBUSD     Z13, Z15, Z10
+	VPDPBUSD     Z14, Z15, Z11
+	VMOVUPS      128(R8), Z12
+	VMOVUPS      128(R8)(R9*1), Z13
+	VMOVUPS      128(R8)(R9*2), Z14
+	VBROADCASTSS 32(AX), Z15
+	VPDPBUSD     Z12, Z15, Z0
+	VPDPBUSD     Z13, Z15, Z1
+	VPDPBUSD     Z14, Z15, Z2
+	VBROADCASTSS 36(AX), Z15
+	VPDPBUSD     Z12, Z15, Z3
+	VPDPBUSD     Z13, Z15, Z4
+	VPDPBUSD     Z14, Z15, Z5
+	VBROADCASTSS 40(AX), Z15
+	VPDPBUSD     Z12, Z15, Z6
+	VPDPBUSD     Z13, Z15, Z7
+	VPDPBUSD     Z14, Z15, Z8
+	VBROADCASTSS 44(AX), Z15
+	VPDPBUSD     Z12, Z15, Z9
+	VPDPBUSD     Z13, Z15, Z10
+	VPDPBUSD     Z14, Z15, Z11
+	VMOVUPS      192(R8), Z12
+	VMOVUPS      192(R8)(R9*1), Z13
+	VMOVUPS      192(R8)(R9*2), Z14
+	VBROADCASTSS 48(AX), Z15
+	VPDPBUSD     Z12, Z15, Z0
+	VPDPBUSD     Z13, Z15, Z1
+	VPDPBUSD     Z14, Z15, Z2
+	VBROADCASTSS 52(AX), Z15
+	VPDPBUSD     Z12, Z15, Z3
+	VPDPBUSD     Z13, Z15, Z4
+	VPDPBUSD     Z14, Z15, Z5
+	VBROADCASTSS 56(AX), Z15
+	VPDPBUSD     Z12, Z15, Z6
+	VPDPBUSD     Z13, Z15, Z7
+	VPDPBUSD     Z14, Z15, Z8
+	VBROADCASTSS 60(AX), Z15
+	VPDPBUSD     Z12, Z15, Z9
+	VPDPBUSD     Z13, Z15, Z10
+	VPDPBUSD     Z14, Z15, Z11
+	VMOVUPS      256(R8), Z12
+	VMOVUPS      256(R8)(R9*1), Z13
+	VMOVUPS      256(R8)(R9*2), Z14
+	VBROADCASTSS 64(AX), Z15
+	VPDPBUSD     Z12, Z15, Z0
+	VPDPBUSD     Z13, Z15, Z1
+	VPDPBUSD     Z14, Z15, Z2
+	VBROADCASTSS 68(AX), Z15
+	VPDPBUSD     Z12, Z15, Z3
+	VPDPBUSD     Z13, Z15, Z4
+	VPDPBUSD     Z14, Z15, Z5
+	VBROADCASTSS 72(AX), Z15
+	VPDPBUSD     Z12, Z15, Z6
+	VPDPBUSD     Z13, Z15, Z7
+	VPDPBUSD     Z14, Z15, Z8
+	VBROADCASTSS 76(AX), Z15
+	VPDPBUSD     Z12, Z15, Z9
+	VPDPBUSD     Z13, Z15, Z10
+	VPDPBUSD     Z14, Z15, Z11
+	VMOVUPS      320(R8), Z12
+	VMOVUPS      320(R8)(R9*1), Z13
+	VMOVUPS      320(R8)(R9*2), Z14
+	VBROADCASTSS 80(AX), Z15
+	VPDPBUSD     Z12, Z15, Z0
+	VPDPBUSD     Z13, Z15, Z1
+	VPDPBUSD     Z14, Z15, Z2
+	VBROADCASTSS 84(AX), Z15
+	VPDPBUSD     Z12, Z15, Z3
+	VPDPBUSD     Z13, Z15, Z4
+	VPDPBUSD     Z14, Z15, Z5
+	VBROADCASTSS 88(AX), Z15
+	VPDPBUSD     Z12, Z15, Z6
+	VPDPBUSD     Z13, Z15, Z7
+	VPDPBUSD     Z14, Z15, Z8
+	VBROADCASTSS 92(AX), Z15
+	VPDPBUSD     Z12, Z15, Z9
+	VPDPBUSD     Z13, Z15, Z10
+	VPDPBUSD     Z14, Z15, Z11
+	VMOVUPS      384(R8), Z12
+	VMOVUPS      384(R8)(R9*1), Z13
+	VMOVUPS      384(R8)(R9*2), Z14
+	VBROADCASTSS 96(AX), Z15
+	VPDPBUSD     Z12, Z15, Z0
+	VPDPBUSD     Z13, Z15, Z1
+	VPDPBUSD     Z14, Z15, Z2
+	VBROADCASTSS 100(AX), Z15
+	VPDPBUSD     Z12, Z15, Z3
+	VPDPBUSD     Z13, Z15, Z4
+	VPDPBUSD     Z14, Z15, Z5
+	VBROADCASTSS 104(AX), Z15
+	VPDPBUSD     Z12, Z15, Z6
+	VPDPBUSD     Z13, Z15, Z7
+	VPDPBUSD     Z14, Z15, Z8
+	VBROADCASTSS 108(AX), Z15
+	VPDPBUSD     Z12, Z15, Z9
+	VPDPBUSD     Z13, Z15, Z10
+	VPDPBUSD     Z14, Z15, Z11
+	VMOVUPS      448(R8), Z12
+	VMOVUPS      448(R8)(R9*1), Z13
+	VMOVUPS      448(R8)(R9*2), Z14
+	VBROADCASTSS 112(AX), Z15
+	VPDPBUSD     Z12, Z15, Z0
+	VPDPBUSD     Z13, Z15, Z1
+	VPDPBUSD     Z14, Z15, Z2
+	VBROADCASTSS 116(AX), Z15
+	VPDPBUSD     Z12, Z15, Z3
+	VPDPBUSD     Z13, Z15, Z4
+	VPDPBUSD     Z14, Z15, Z5
+	VBROADCASTSS 120(AX), Z15
+	VPDPBUSD     Z12, Z15, Z6
+	VPDPBUSD     Z13, Z15, Z7
+	VPDPBUSD     Z14, Z15, Z8
+	VBROADCASTSS 124(AX), Z15
+	VPDPBUSD     Z12, Z15, Z9
+	VPDPBUSD     Z13, Z15, Z10
+	VPDPBUSD     Z14, Z15, Z11
+	ADDQ         $0x000000a0, AX
+	ADDQ         $0x000002c0, R8
+	SUBQ         $0x00000001, R10
+	CMPQ         R10, $0x00000001
+	JGE          rows_0_blocks
+
+rows_0_blocks_done:
+	VMOVUPS      64(R8), Z12
+	VMOVUPS      64(R8)(R9*1), Z13
+	VMOVUPS      64(R8)(R9*2), Z14
+	VPADDD       Z12, Z0, Z0
+	VPADDD       Z13, Z1, Z1
+	VPADDD       Z14, Z2, Z2
+	VCVTDQ2PS    Z0, Z0
+	VCVTDQ2PS    Z1, Z1
+	VCVTDQ2PS    Z2, Z2
+	VMOVUPS      64(R8), Z12
+	VMOVUPS      64(R8)(R9*1), Z13
+	VMOVUPS      64(R8)(R9*2), Z14
+	VPADDD       Z12, Z3, Z3
+	VPADDD       Z13, Z4, Z4
+	VPADDD       Z14, Z5, Z5
+	VCVTDQ2PS    Z3, Z3
+	VCVTDQ2PS    Z4, Z4
+	VCVTDQ2PS    Z5, Z5
+	VMOVUPS      64(R8), Z12
+	VMOVUPS      64(R8)(R9*1), Z13
+	VMOVUPS      64(R8)(R9*2), Z14
+	VPADDD       Z12, Z6, Z6
+	VPADDD       Z13, Z7, Z7
+	VPADDD       Z14, Z8, Z8
+	VCVTDQ2PS    Z6, Z6
+	VCVTDQ2PS    Z7, Z7
+	VCVTDQ2PS    Z8, Z8
+	VMOVUPS      64(R8), Z12
+	VMOVUPS      64(R8)(R9*1), Z13
+	VMOVUPS      64(R8)(R9*2), Z14
+	VPADDD       Z12, Z9, Z9
+	VPADDD       Z13, Z10, Z10
+	VPADDD       Z14, Z11, Z11
+	VCVTDQ2PS    Z9, Z9
+	VCVTDQ2PS    Z10, Z10
+	VCVTDQ2PS    Z11, Z11
+	VMOVUPS      (R8), Z12
+	VMOVUPS      (R8)(R9*1), Z13
+	VMOVUPS      (R8)(R9*2), Z14
+	VMULPS       Z0, Z12, Z0
+	VMULPS       Z1, Z13, Z1
+	VMULPS       Z2, Z14, Z2
+	VMOVUPS      (R8), Z12
+	VMOVUPS      (R8)(R9*1), Z13
+	VMOVUPS      (R8)(R9*2), Z14
+	VMULPS       Z3, Z12, Z3
+	VMULPS       Z4, Z13, Z4
+	VMULPS       Z5, Z14, Z5
+	VMOVUPS      (R8), Z12
+	VMOVUPS      (R8)(R9*1), Z13
+	VMOVUPS      (R8)(R9*2), Z14
+	VMULPS       Z6, Z12, Z6
+	VMULPS       Z7, Z13, Z7
+	VMULPS       Z8, Z14, Z8
+	VMOVUPS      (R8), Z12
+	VMOVUPS      (R8)(R9*1), Z13
+	VMOVUPS      (R8)(R9*2), Z14
+	VMULPS       Z9, Z12, Z9
+	VMULPS       Z10, Z13, Z10
+	VMULPS       Z11, Z14, Z11
 	CMPB         add+72(FP), $0x00
 	JEQ          rows_0_bias
 	VMOVUPS      (SI), Z12

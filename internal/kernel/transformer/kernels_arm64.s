@@ -167,6 +167,9 @@ DATA table15<>+24(SB)/4, $0x42800000
 DATA table15<>+28(SB)/4, $0x42800000
 GLOBL table15<>(SB), RODATA|NOPTR, $32
 
+DATA constant1<>+0(SB)/4, $(0.70710677)
+GLOBL constant1<>(SB), RODATA|NOPTR, $4
+
 DATA tokenBytes<>+0(SB)/4, $0x0c080400
 DATA tokenBytes<>+4(SB)/4, $0x0d090501
 DATA tokenBytes<>+8(SB)/4, $0x0e0a0602
@@ -185,14 +188,14 @@ DATA tokenBytes<>+56(SB)/4, $0x0e0a0602
 DATA tokenBytes<>+60(SB)/4, $0x0f0b0703
 GLOBL tokenBytes<>(SB), RODATA|NOPTR, $64
 
-DATA constant1<>+0(SB)/4, $(0.00005250998)
-GLOBL constant1<>(SB), RODATA|NOPTR, $4
-
-DATA constant2<>+0(SB)/4, $(0.00006200012)
+DATA constant2<>+0(SB)/4, $(0.00005250998)
 GLOBL constant2<>(SB), RODATA|NOPTR, $4
 
-DATA constant3<>+0(SB)/4, $(0.000000000000000000000000000001)
+DATA constant3<>+0(SB)/4, $(0.00006200012)
 GLOBL constant3<>(SB), RODATA|NOPTR, $4
+
+DATA constant4<>+0(SB)/4, $(0.000018579072)
+GLOBL constant4<>(SB), RODATA|NOPTR, $4
 
 DATA table16<>+0(SB)/4, $0x01010101
 DATA table16<>+4(SB)/4, $0x01010101
@@ -214,10 +217,7 @@ DATA table17<>+24(SB)/4, $0xff80ff80
 DATA table17<>+28(SB)/4, $0xff80ff80
 GLOBL table17<>(SB), RODATA|NOPTR, $32
 
-DATA constant4<>+0(SB)/4, $(12582912.0)
-GLOBL constant4<>(SB), RODATA|NOPTR, $4
-
-DATA constant5<>+0(SB)/4, $(0.000018579072)
+DATA constant5<>+0(SB)/4, $(12582912.0)
 GLOBL constant5<>(SB), RODATA|NOPTR, $4
 
 DATA constant6<>+0(SB)/4, $(12583039.0)
@@ -3600,9 +3600,52 @@ far:
 far_done:
 	RET
 
-// func roundInputsSIMD(block []float32, x []float32)
-TEXT ·roundInputsSIMD(SB), NOSPLIT, $80-48
-	MOVD block_base+0(FP), R0
+// func mixGroupsSIMD(x []float32, y []float32)
+TEXT ·mixGroupsSIMD(SB), NOSPLIT, $80-48
+	MOVD x_base+0(FP), R0
+	MOVD y_base+24(FP), R1
+	MOVD $constant1<>(SB), R19
+	FMOVS 0(R19), F0
+	WORD $0x4e040400 // dup v0.4s, v0.s[0]
+	MOVD $64, R2
+	CMP $1, R2
+	BLT lines_done
+lines:
+	FLDPQ 0(R0), (F1, F2)
+	WORD $0x6e20dc21 // fmul v1.4s, v1.4s, v0.4s
+	WORD $0x6e20dc42 // fmul v2.4s, v2.4s, v0.4s
+	FLDPQ 0(R1), (F3, F4)
+	WORD $0x6e20dc63 // fmul v3.4s, v3.4s, v0.4s
+	WORD $0x6e20dc84 // fmul v4.4s, v4.4s, v0.4s
+	WORD $0x4e23d425 // fadd v5.4s, v1.4s, v3.4s
+	WORD $0x4e24d446 // fadd v6.4s, v2.4s, v4.4s
+	FSTPQ (F5, F6), 0(R0)
+	WORD $0x4ea3d421 // fsub v1.4s, v1.4s, v3.4s
+	WORD $0x4ea4d442 // fsub v2.4s, v2.4s, v4.4s
+	FSTPQ (F1, F2), 0(R1)
+	FLDPQ 32(R0), (F1, F2)
+	WORD $0x6e20dc21 // fmul v1.4s, v1.4s, v0.4s
+	WORD $0x6e20dc42 // fmul v2.4s, v2.4s, v0.4s
+	FLDPQ 32(R1), (F3, F4)
+	WORD $0x6e20dc63 // fmul v3.4s, v3.4s, v0.4s
+	WORD $0x6e20dc84 // fmul v4.4s, v4.4s, v0.4s
+	WORD $0x4e23d425 // fadd v5.4s, v1.4s, v3.4s
+	WORD $0x4e24d446 // fadd v6.4s, v2.4s, v4.4s
+	FSTPQ (F5, F6), 32(R0)
+	WORD $0x4ea3d421 // fsub v1.4s, v1.4s, v3.4s
+	WORD $0x4ea4d442 // fsub v2.4s, v2.4s, v4.4s
+	FSTPQ (F1, F2), 32(R1)
+	ADD $64, R0
+	ADD $64, R1
+	SUB $1, R2
+	CMP $1, R2
+	BGE lines
+lines_done:
+	RET
+
+// func measureInputsSIMD(squares []float32, x []float32)
+TEXT ·measureInputsSIMD(SB), NOSPLIT, $80-48
+	MOVD squares_base+0(FP), R0
 	MOVD x_base+24(FP), R1
 	MOVD $2, R2
 	CMP $1, R2
@@ -3966,7 +4009,7 @@ parts:
 	WORD $0x6ee61d64 // bif v4.16b, v11.16b, v6.16b
 	WORD $0x6eaae4a6 // fcmgt v6.4s, v5.4s, v10.4s
 	WORD $0x6ee61d45 // bif v5.16b, v10.16b, v6.16b
-	MOVD $constant1<>(SB), R19
+	MOVD $constant2<>(SB), R19
 	FMOVS 0(R19), F6
 	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
 	WORD $0x6ea0e447 // fcmgt v7.4s, v2.4s, v0.4s
@@ -3975,7 +4018,7 @@ parts:
 	WORD $0x6ee01c23 // bif v3.16b, v1.16b, v0.16b
 	WORD $0x6e26dc40 // fmul v0.4s, v2.4s, v6.4s
 	WORD $0x6e26dc61 // fmul v1.4s, v3.4s, v6.4s
-	MOVD $constant2<>(SB), R20
+	MOVD $constant3<>(SB), R20
 	FMOVS 0(R20), F2
 	WORD $0x4e040442 // dup v2.4s, v2.s[0]
 	WORD $0x6e22dc83 // fmul v3.4s, v4.4s, v2.4s
@@ -3984,735 +4027,12 @@ parts:
 	WORD $0x6ee41c03 // bif v3.16b, v0.16b, v4.16b
 	WORD $0x6ea1e440 // fcmgt v0.4s, v2.4s, v1.4s
 	WORD $0x6ee01c22 // bif v2.16b, v1.16b, v0.16b
-	MOVD $constant3<>(SB), R21
-	FMOVS 0(R21), F0
-	WORD $0x4e040400 // dup v0.4s, v0.s[0]
-	WORD $0x6ea3e401 // fcmgt v1.4s, v0.4s, v3.4s
-	VMOV V0.B16, V4.B16
-	WORD $0x6ee11c64 // bif v4.16b, v3.16b, v1.16b
-	WORD $0x6ea2e401 // fcmgt v1.4s, v0.4s, v2.4s
-	WORD $0x6ee11c40 // bif v0.16b, v2.16b, v1.16b
-	WORD $0x6ea1f881 // fsqrt v1.4s, v4.4s
-	WORD $0x6ea1f800 // fsqrt v0.4s, v0.4s
-	FSTPQ (F1, F0), 640(R0)
-	MOVD $constant0<>(SB), R22
-	FMOVS 0(R22), F2
-	WORD $0x4e040442 // dup v2.4s, v2.s[0]
-	WORD $0x6e21fc41 // fdiv v1.4s, v2.4s, v1.4s
-	WORD $0x6e20fc40 // fdiv v0.4s, v2.4s, v0.4s
-	MOVD $tokenBytes<>(SB), R23
-	FLDPQ 0(R23), (F2, F3)
-	MOVD $table16<>(SB), R24
-	FMOVS 0(R24), F4
-	WORD $0x4e040484 // dup v4.4s, v4.s[0]
-	WORD $0x6f00e405 // movi v5.2d, #0
-	WORD $0x6f00e406 // movi v6.2d, #0
-	FLDPQ 0(R1), (F7, F8)
-	WORD $0x6e27dc27 // fmul v7.4s, v1.4s, v7.4s
-	WORD $0x6e28dc08 // fmul v8.4s, v0.4s, v8.4s
-	WORD $0x4f0265e9 // movi v9.4s, #0x4f, lsl #24
-	WORD $0x6ea7e529 // fcmgt v9.4s, v9.4s, v7.4s
-	WORD $0x4e21a8e7 // fcvtns v7.4s, v7.4s
-	WORD $0x4f04640a // movi v10.4s, #0x80, lsl #24
-	WORD $0x6ee91d47 // bif v7.16b, v10.16b, v9.16b
-	WORD $0x4f0265e9 // movi v9.4s, #0x4f, lsl #24
-	WORD $0x6ea8e529 // fcmgt v9.4s, v9.4s, v8.4s
-	WORD $0x4e21a908 // fcvtns v8.4s, v8.4s
-	WORD $0x4f04640a // movi v10.4s, #0x80, lsl #24
-	WORD $0x6ee91d48 // bif v8.16b, v10.16b, v9.16b
-	FLDPQ 64(R1), (F9, F10)
-	WORD $0x6e29dc29 // fmul v9.4s, v1.4s, v9.4s
-	WORD $0x6e2adc0a // fmul v10.4s, v0.4s, v10.4s
-	WORD $0x4f0265eb // movi v11.4s, #0x4f, lsl #24
-	WORD $0x6ea9e56b // fcmgt v11.4s, v11.4s, v9.4s
-	WORD $0x4e21a929 // fcvtns v9.4s, v9.4s
-	WORD $0x4f04640c // movi v12.4s, #0x80, lsl #24
-	WORD $0x6eeb1d89 // bif v9.16b, v12.16b, v11.16b
-	WORD $0x4f0265eb // movi v11.4s, #0x4f, lsl #24
-	WORD $0x6eaae56b // fcmgt v11.4s, v11.4s, v10.4s
-	WORD $0x4e21a94a // fcvtns v10.4s, v10.4s
-	WORD $0x4f04640c // movi v12.4s, #0x80, lsl #24
-	WORD $0x6eeb1d8a // bif v10.16b, v12.16b, v11.16b
-	FLDPQ 128(R1), (F11, F12)
-	WORD $0x6e2bdc2b // fmul v11.4s, v1.4s, v11.4s
-	WORD $0x6e2cdc0c // fmul v12.4s, v0.4s, v12.4s
-	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
-	WORD $0x6eabe5ad // fcmgt v13.4s, v13.4s, v11.4s
-	WORD $0x4e21a96b // fcvtns v11.4s, v11.4s
-	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
-	WORD $0x6eed1dcb // bif v11.16b, v14.16b, v13.16b
-	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
-	WORD $0x6eace5ad // fcmgt v13.4s, v13.4s, v12.4s
-	WORD $0x4e21a98c // fcvtns v12.4s, v12.4s
-	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
-	WORD $0x6eed1dcc // bif v12.16b, v14.16b, v13.16b
-	FLDPQ 192(R1), (F13, F14)
-	WORD $0x6e2ddc2d // fmul v13.4s, v1.4s, v13.4s
-	WORD $0x6e2edc0e // fmul v14.4s, v0.4s, v14.4s
-	WORD $0x4f0265ef // movi v15.4s, #0x4f, lsl #24
-	WORD $0x6eade5ef // fcmgt v15.4s, v15.4s, v13.4s
-	WORD $0x4e21a9ad // fcvtns v13.4s, v13.4s
-	WORD $0x4f046410 // movi v16.4s, #0x80, lsl #24
-	WORD $0x6eef1e0d // bif v13.16b, v16.16b, v15.16b
-	WORD $0x4f0265ef // movi v15.4s, #0x4f, lsl #24
-	WORD $0x6eaee5ef // fcmgt v15.4s, v15.4s, v14.4s
-	WORD $0x4e21a9ce // fcvtns v14.4s, v14.4s
-	WORD $0x4f046410 // movi v16.4s, #0x80, lsl #24
-	WORD $0x6eef1e0e // bif v14.16b, v16.16b, v15.16b
-	WORD $0x0e61496b // sqxtn v11.4h, v11.4s
-	WORD $0x4e6149ab // sqxtn2 v11.8h, v13.4s
-	WORD $0x0e61498c // sqxtn v12.4h, v12.4s
-	WORD $0x4e6149cc // sqxtn2 v12.8h, v14.4s
-	WORD $0x0e6148e7 // sqxtn v7.4h, v7.4s
-	WORD $0x4e614927 // sqxtn2 v7.8h, v9.4s
-	WORD $0x0e614908 // sqxtn v8.4h, v8.4s
-	WORD $0x4e614948 // sqxtn2 v8.8h, v10.4s
-	WORD $0x0e2148e7 // sqxtn v7.8b, v7.8h
-	WORD $0x4e214967 // sqxtn2 v7.16b, v11.8h
-	WORD $0x0e214908 // sqxtn v8.8b, v8.8h
-	WORD $0x4e214988 // sqxtn2 v8.16b, v12.8h
-	WORD $0x4e0200e7 // tbl v7.16b, {v7.16b}, v2.16b
-	WORD $0x4e030108 // tbl v8.16b, {v8.16b}, v3.16b
-	FSTPQ (F7, F8), 0(R0)
-	WORD $0x4f0787e9 // movi v9.8h, #0xff
-	WORD $0x4e291c89 // and v9.16b, v4.16b, v9.16b
-	WORD $0x4f1854ea // shl v10.8h, v7.8h, #8
-	WORD $0x4f18054a // sshr v10.8h, v10.8h, #8
-	WORD $0x4e6a9d29 // mul v9.8h, v9.8h, v10.8h
-	WORD $0x6f18048a // ushr v10.8h, v4.8h, #8
-	WORD $0x4f1804e7 // sshr v7.8h, v7.8h, #8
-	WORD $0x4e679d47 // mul v7.8h, v10.8h, v7.8h
-	WORD $0x4e670d27 // sqadd v7.8h, v9.8h, v7.8h
-	WORD $0x4f0787e9 // movi v9.8h, #0xff
-	WORD $0x4e291c89 // and v9.16b, v4.16b, v9.16b
-	WORD $0x4f18550a // shl v10.8h, v8.8h, #8
-	WORD $0x4f18054a // sshr v10.8h, v10.8h, #8
-	WORD $0x4e6a9d29 // mul v9.8h, v9.8h, v10.8h
-	WORD $0x6f18048a // ushr v10.8h, v4.8h, #8
-	WORD $0x4f180508 // sshr v8.8h, v8.8h, #8
-	WORD $0x4e689d48 // mul v8.8h, v10.8h, v8.8h
-	WORD $0x4e680d28 // sqadd v8.8h, v9.8h, v8.8h
-	WORD $0x4e6784a5 // add v5.8h, v5.8h, v7.8h
-	WORD $0x4e6884c6 // add v6.8h, v6.8h, v8.8h
-	FLDPQ 256(R1), (F7, F8)
-	WORD $0x6e27dc27 // fmul v7.4s, v1.4s, v7.4s
-	WORD $0x6e28dc08 // fmul v8.4s, v0.4s, v8.4s
-	WORD $0x4f0265e9 // movi v9.4s, #0x4f, lsl #24
-	WORD $0x6ea7e529 // fcmgt v9.4s, v9.4s, v7.4s
-	WORD $0x4e21a8e7 // fcvtns v7.4s, v7.4s
-	WORD $0x4f04640a // movi v10.4s, #0x80, lsl #24
-	WORD $0x6ee91d47 // bif v7.16b, v10.16b, v9.16b
-	WORD $0x4f0265e9 // movi v9.4s, #0x4f, lsl #24
-	WORD $0x6ea8e529 // fcmgt v9.4s, v9.4s, v8.4s
-	WORD $0x4e21a908 // fcvtns v8.4s, v8.4s
-	WORD $0x4f04640a // movi v10.4s, #0x80, lsl #24
-	WORD $0x6ee91d48 // bif v8.16b, v10.16b, v9.16b
-	FLDPQ 320(R1), (F9, F10)
-	WORD $0x6e29dc29 // fmul v9.4s, v1.4s, v9.4s
-	WORD $0x6e2adc0a // fmul v10.4s, v0.4s, v10.4s
-	WORD $0x4f0265eb // movi v11.4s, #0x4f, lsl #24
-	WORD $0x6ea9e56b // fcmgt v11.4s, v11.4s, v9.4s
-	WORD $0x4e21a929 // fcvtns v9.4s, v9.4s
-	WORD $0x4f04640c // movi v12.4s, #0x80, lsl #24
-	WORD $0x6eeb1d89 // bif v9.16b, v12.16b, v11.16b
-	WORD $0x4f0265eb // movi v11.4s, #0x4f, lsl #24
-	WORD $0x6eaae56b // fcmgt v11.4s, v11.4s, v10.4s
-	WORD $0x4e21a94a // fcvtns v10.4s, v10.4s
-	WORD $0x4f04640c // movi v12.4s, #0x80, lsl #24
-	WORD $0x6eeb1d8a // bif v10.16b, v12.16b, v11.16b
-	FLDPQ 384(R1), (F11, F12)
-	WORD $0x6e2bdc2b // fmul v11.4s, v1.4s, v11.4s
-	WORD $0x6e2cdc0c // fmul v12.4s, v0.4s, v12.4s
-	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
-	WORD $0x6eabe5ad // fcmgt v13.4s, v13.4s, v11.4s
-	WORD $0x4e21a96b // fcvtns v11.4s, v11.4s
-	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
-	WORD $0x6eed1dcb // bif v11.16b, v14.16b, v13.16b
-	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
-	WORD $0x6eace5ad // fcmgt v13.4s, v13.4s, v12.4s
-	WORD $0x4e21a98c // fcvtns v12.4s, v12.4s
-	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
-	WORD $0x6eed1dcc // bif v12.16b, v14.16b, v13.16b
-	FLDPQ 448(R1), (F13, F14)
-	WORD $0x6e2ddc2d // fmul v13.4s, v1.4s, v13.4s
-	WORD $0x6e2edc0e // fmul v14.4s, v0.4s, v14.4s
-	WORD $0x4f0265ef // movi v15.4s, #0x4f, lsl #24
-	WORD $0x6eade5ef // fcmgt v15.4s, v15.4s, v13.4s
-	WORD $0x4e21a9ad // fcvtns v13.4s, v13.4s
-	WORD $0x4f046410 // movi v16.4s, #0x80, lsl #24
-	WORD $0x6eef1e0d // bif v13.16b, v16.16b, v15.16b
-	WORD $0x4f0265ef // movi v15.4s, #0x4f, lsl #24
-	WORD $0x6eaee5ef // fcmgt v15.4s, v15.4s, v14.4s
-	WORD $0x4e21a9ce // fcvtns v14.4s, v14.4s
-	WORD $0x4f046410 // movi v16.4s, #0x80, lsl #24
-	WORD $0x6eef1e0e // bif v14.16b, v16.16b, v15.16b
-	WORD $0x0e61496b // sqxtn v11.4h, v11.4s
-	WORD $0x4e6149ab // sqxtn2 v11.8h, v13.4s
-	WORD $0x0e61498c // sqxtn v12.4h, v12.4s
-	WORD $0x4e6149cc // sqxtn2 v12.8h, v14.4s
-	WORD $0x0e6148e7 // sqxtn v7.4h, v7.4s
-	WORD $0x4e614927 // sqxtn2 v7.8h, v9.4s
-	WORD $0x0e614908 // sqxtn v8.4h, v8.4s
-	WORD $0x4e614948 // sqxtn2 v8.8h, v10.4s
-	WORD $0x0e2148e7 // sqxtn v7.8b, v7.8h
-	WORD $0x4e214967 // sqxtn2 v7.16b, v11.8h
-	WORD $0x0e214908 // sqxtn v8.8b, v8.8h
-	WORD $0x4e214988 // sqxtn2 v8.16b, v12.8h
-	WORD $0x4e0200e7 // tbl v7.16b, {v7.16b}, v2.16b
-	WORD $0x4e030108 // tbl v8.16b, {v8.16b}, v3.16b
-	FSTPQ (F7, F8), 64(R0)
-	WORD $0x4f0787e9 // movi v9.8h, #0xff
-	WORD $0x4e291c89 // and v9.16b, v4.16b, v9.16b
-	WORD $0x4f1854ea // shl v10.8h, v7.8h, #8
-	WORD $0x4f18054a // sshr v10.8h, v10.8h, #8
-	WORD $0x4e6a9d29 // mul v9.8h, v9.8h, v10.8h
-	WORD $0x6f18048a // ushr v10.8h, v4.8h, #8
-	WORD $0x4f1804e7 // sshr v7.8h, v7.8h, #8
-	WORD $0x4e679d47 // mul v7.8h, v10.8h, v7.8h
-	WORD $0x4e670d27 // sqadd v7.8h, v9.8h, v7.8h
-	WORD $0x4f0787e9 // movi v9.8h, #0xff
-	WORD $0x4e291c89 // and v9.16b, v4.16b, v9.16b
-	WORD $0x4f18550a // shl v10.8h, v8.8h, #8
-	WORD $0x4f18054a // sshr v10.8h, v10.8h, #8
-	WORD $0x4e6a9d29 // mul v9.8h, v9.8h, v10.8h
-	WORD $0x6f18048a // ushr v10.8h, v4.8h, #8
-	WORD $0x4f180508 // sshr v8.8h, v8.8h, #8
-	WORD $0x4e689d48 // mul v8.8h, v10.8h, v8.8h
-	WORD $0x4e680d28 // sqadd v8.8h, v9.8h, v8.8h
-	WORD $0x4e6784a5 // add v5.8h, v5.8h, v7.8h
-	WORD $0x4e6884c6 // add v6.8h, v6.8h, v8.8h
-	FLDPQ 512(R1), (F7, F8)
-	WORD $0x6e27dc27 // fmul v7.4s, v1.4s, v7.4s
-	WORD $0x6e28dc08 // fmul v8.4s, v0.4s, v8.4s
-	WORD $0x4f0265e9 // movi v9.4s, #0x4f, lsl #24
-	WORD $0x6ea7e529 // fcmgt v9.4s, v9.4s, v7.4s
-	WORD $0x4e21a8e7 // fcvtns v7.4s, v7.4s
-	WORD $0x4f04640a // movi v10.4s, #0x80, lsl #24
-	WORD $0x6ee91d47 // bif v7.16b, v10.16b, v9.16b
-	WORD $0x4f0265e9 // movi v9.4s, #0x4f, lsl #24
-	WORD $0x6ea8e529 // fcmgt v9.4s, v9.4s, v8.4s
-	WORD $0x4e21a908 // fcvtns v8.4s, v8.4s
-	WORD $0x4f04640a // movi v10.4s, #0x80, lsl #24
-	WORD $0x6ee91d48 // bif v8.16b, v10.16b, v9.16b
-	FLDPQ 576(R1), (F9, F10)
-	WORD $0x6e29dc29 // fmul v9.4s, v1.4s, v9.4s
-	WORD $0x6e2adc0a // fmul v10.4s, v0.4s, v10.4s
-	WORD $0x4f0265eb // movi v11.4s, #0x4f, lsl #24
-	WORD $0x6ea9e56b // fcmgt v11.4s, v11.4s, v9.4s
-	WORD $0x4e21a929 // fcvtns v9.4s, v9.4s
-	WORD $0x4f04640c // movi v12.4s, #0x80, lsl #24
-	WORD $0x6eeb1d89 // bif v9.16b, v12.16b, v11.16b
-	WORD $0x4f0265eb // movi v11.4s, #0x4f, lsl #24
-	WORD $0x6eaae56b // fcmgt v11.4s, v11.4s, v10.4s
-	WORD $0x4e21a94a // fcvtns v10.4s, v10.4s
-	WORD $0x4f04640c // movi v12.4s, #0x80, lsl #24
-	WORD $0x6eeb1d8a // bif v10.16b, v12.16b, v11.16b
-	FLDPQ 640(R1), (F11, F12)
-	WORD $0x6e2bdc2b // fmul v11.4s, v1.4s, v11.4s
-	WORD $0x6e2cdc0c // fmul v12.4s, v0.4s, v12.4s
-	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
-	WORD $0x6eabe5ad // fcmgt v13.4s, v13.4s, v11.4s
-	WORD $0x4e21a96b // fcvtns v11.4s, v11.4s
-	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
-	WORD $0x6eed1dcb // bif v11.16b, v14.16b, v13.16b
-	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
-	WORD $0x6eace5ad // fcmgt v13.4s, v13.4s, v12.4s
-	WORD $0x4e21a98c // fcvtns v12.4s, v12.4s
-	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
-	WORD $0x6eed1dcc // bif v12.16b, v14.16b, v13.16b
-	FLDPQ 704(R1), (F13, F14)
-	WORD $0x6e2ddc2d // fmul v13.4s, v1.4s, v13.4s
-	WORD $0x6e2edc0e // fmul v14.4s, v0.4s, v14.4s
-	WORD $0x4f0265ef // movi v15.4s, #0x4f, lsl #24
-	WORD $0x6eade5ef // fcmgt v15.4s, v15.4s, v13.4s
-	WORD $0x4e21a9ad // fcvtns v13.4s, v13.4s
-	WORD $0x4f046410 // movi v16.4s, #0x80, lsl #24
-	WORD $0x6eef1e0d // bif v13.16b, v16.16b, v15.16b
-	WORD $0x4f0265ef // movi v15.4s, #0x4f, lsl #24
-	WORD $0x6eaee5ef // fcmgt v15.4s, v15.4s, v14.4s
-	WORD $0x4e21a9ce // fcvtns v14.4s, v14.4s
-	WORD $0x4f046410 // movi v16.4s, #0x80, lsl #24
-	WORD $0x6eef1e0e // bif v14.16b, v16.16b, v15.16b
-	WORD $0x0e61496b // sqxtn v11.4h, v11.4s
-	WORD $0x4e6149ab // sqxtn2 v11.8h, v13.4s
-	WORD $0x0e61498c // sqxtn v12.4h, v12.4s
-	WORD $0x4e6149cc // sqxtn2 v12.8h, v14.4s
-	WORD $0x0e6148e7 // sqxtn v7.4h, v7.4s
-	WORD $0x4e614927 // sqxtn2 v7.8h, v9.4s
-	WORD $0x0e614908 // sqxtn v8.4h, v8.4s
-	WORD $0x4e614948 // sqxtn2 v8.8h, v10.4s
-	WORD $0x0e2148e7 // sqxtn v7.8b, v7.8h
-	WORD $0x4e214967 // sqxtn2 v7.16b, v11.8h
-	WORD $0x0e214908 // sqxtn v8.8b, v8.8h
-	WORD $0x4e214988 // sqxtn2 v8.16b, v12.8h
-	WORD $0x4e0200e7 // tbl v7.16b, {v7.16b}, v2.16b
-	WORD $0x4e030108 // tbl v8.16b, {v8.16b}, v3.16b
-	FSTPQ (F7, F8), 128(R0)
-	WORD $0x4f0787e9 // movi v9.8h, #0xff
-	WORD $0x4e291c89 // and v9.16b, v4.16b, v9.16b
-	WORD $0x4f1854ea // shl v10.8h, v7.8h, #8
-	WORD $0x4f18054a // sshr v10.8h, v10.8h, #8
-	WORD $0x4e6a9d29 // mul v9.8h, v9.8h, v10.8h
-	WORD $0x6f18048a // ushr v10.8h, v4.8h, #8
-	WORD $0x4f1804e7 // sshr v7.8h, v7.8h, #8
-	WORD $0x4e679d47 // mul v7.8h, v10.8h, v7.8h
-	WORD $0x4e670d27 // sqadd v7.8h, v9.8h, v7.8h
-	WORD $0x4f0787e9 // movi v9.8h, #0xff
-	WORD $0x4e291c89 // and v9.16b, v4.16b, v9.16b
-	WORD $0x4f18550a // shl v10.8h, v8.8h, #8
-	WORD $0x4f18054a // sshr v10.8h, v10.8h, #8
-	WORD $0x4e6a9d29 // mul v9.8h, v9.8h, v10.8h
-	WORD $0x6f18048a // ushr v10.8h, v4.8h, #8
-	WORD $0x4f180508 // sshr v8.8h, v8.8h, #8
-	WORD $0x4e689d48 // mul v8.8h, v10.8h, v8.8h
-	WORD $0x4e680d28 // sqadd v8.8h, v9.8h, v8.8h
-	WORD $0x4e6784a5 // add v5.8h, v5.8h, v7.8h
-	WORD $0x4e6884c6 // add v6.8h, v6.8h, v8.8h
-	FLDPQ 768(R1), (F7, F8)
-	WORD $0x6e27dc27 // fmul v7.4s, v1.4s, v7.4s
-	WORD $0x6e28dc08 // fmul v8.4s, v0.4s, v8.4s
-	WORD $0x4f0265e9 // movi v9.4s, #0x4f, lsl #24
-	WORD $0x6ea7e529 // fcmgt v9.4s, v9.4s, v7.4s
-	WORD $0x4e21a8e7 // fcvtns v7.4s, v7.4s
-	WORD $0x4f04640a // movi v10.4s, #0x80, lsl #24
-	WORD $0x6ee91d47 // bif v7.16b, v10.16b, v9.16b
-	WORD $0x4f0265e9 // movi v9.4s, #0x4f, lsl #24
-	WORD $0x6ea8e529 // fcmgt v9.4s, v9.4s, v8.4s
-	WORD $0x4e21a908 // fcvtns v8.4s, v8.4s
-	WORD $0x4f04640a // movi v10.4s, #0x80, lsl #24
-	WORD $0x6ee91d48 // bif v8.16b, v10.16b, v9.16b
-	FLDPQ 832(R1), (F9, F10)
-	WORD $0x6e29dc29 // fmul v9.4s, v1.4s, v9.4s
-	WORD $0x6e2adc0a // fmul v10.4s, v0.4s, v10.4s
-	WORD $0x4f0265eb // movi v11.4s, #0x4f, lsl #24
-	WORD $0x6ea9e56b // fcmgt v11.4s, v11.4s, v9.4s
-	WORD $0x4e21a929 // fcvtns v9.4s, v9.4s
-	WORD $0x4f04640c // movi v12.4s, #0x80, lsl #24
-	WORD $0x6eeb1d89 // bif v9.16b, v12.16b, v11.16b
-	WORD $0x4f0265eb // movi v11.4s, #0x4f, lsl #24
-	WORD $0x6eaae56b // fcmgt v11.4s, v11.4s, v10.4s
-	WORD $0x4e21a94a // fcvtns v10.4s, v10.4s
-	WORD $0x4f04640c // movi v12.4s, #0x80, lsl #24
-	WORD $0x6eeb1d8a // bif v10.16b, v12.16b, v11.16b
-	FLDPQ 896(R1), (F11, F12)
-	WORD $0x6e2bdc2b // fmul v11.4s, v1.4s, v11.4s
-	WORD $0x6e2cdc0c // fmul v12.4s, v0.4s, v12.4s
-	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
-	WORD $0x6eabe5ad // fcmgt v13.4s, v13.4s, v11.4s
-	WORD $0x4e21a96b // fcvtns v11.4s, v11.4s
-	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
-	WORD $0x6eed1dcb // bif v11.16b, v14.16b, v13.16b
-	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
-	WORD $0x6eace5ad // fcmgt v13.4s, v13.4s, v12.4s
-	WORD $0x4e21a98c // fcvtns v12.4s, v12.4s
-	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
-	WORD $0x6eed1dcc // bif v12.16b, v14.16b, v13.16b
-	FLDPQ 960(R1), (F13, F14)
-	WORD $0x6e2ddc2d // fmul v13.4s, v1.4s, v13.4s
-	WORD $0x6e2edc0e // fmul v14.4s, v0.4s, v14.4s
-	WORD $0x4f0265ef // movi v15.4s, #0x4f, lsl #24
-	WORD $0x6eade5ef // fcmgt v15.4s, v15.4s, v13.4s
-	WORD $0x4e21a9ad // fcvtns v13.4s, v13.4s
-	WORD $0x4f046410 // movi v16.4s, #0x80, lsl #24
-	WORD $0x6eef1e0d // bif v13.16b, v16.16b, v15.16b
-	WORD $0x4f0265ef // movi v15.4s, #0x4f, lsl #24
-	WORD $0x6eaee5ef // fcmgt v15.4s, v15.4s, v14.4s
-	WORD $0x4e21a9ce // fcvtns v14.4s, v14.4s
-	WORD $0x4f046410 // movi v16.4s, #0x80, lsl #24
-	WORD $0x6eef1e0e // bif v14.16b, v16.16b, v15.16b
-	WORD $0x0e61496b // sqxtn v11.4h, v11.4s
-	WORD $0x4e6149ab // sqxtn2 v11.8h, v13.4s
-	WORD $0x0e61498c // sqxtn v12.4h, v12.4s
-	WORD $0x4e6149cc // sqxtn2 v12.8h, v14.4s
-	WORD $0x0e6148e7 // sqxtn v7.4h, v7.4s
-	WORD $0x4e614927 // sqxtn2 v7.8h, v9.4s
-	WORD $0x0e614908 // sqxtn v8.4h, v8.4s
-	WORD $0x4e614948 // sqxtn2 v8.8h, v10.4s
-	WORD $0x0e2148e7 // sqxtn v7.8b, v7.8h
-	WORD $0x4e214967 // sqxtn2 v7.16b, v11.8h
-	WORD $0x0e214908 // sqxtn v8.8b, v8.8h
-	WORD $0x4e214988 // sqxtn2 v8.16b, v12.8h
-	WORD $0x4e0200e7 // tbl v7.16b, {v7.16b}, v2.16b
-	WORD $0x4e030108 // tbl v8.16b, {v8.16b}, v3.16b
-	FSTPQ (F7, F8), 192(R0)
-	WORD $0x4f0787e9 // movi v9.8h, #0xff
-	WORD $0x4e291c89 // and v9.16b, v4.16b, v9.16b
-	WORD $0x4f1854ea // shl v10.8h, v7.8h, #8
-	WORD $0x4f18054a // sshr v10.8h, v10.8h, #8
-	WORD $0x4e6a9d29 // mul v9.8h, v9.8h, v10.8h
-	WORD $0x6f18048a // ushr v10.8h, v4.8h, #8
-	WORD $0x4f1804e7 // sshr v7.8h, v7.8h, #8
-	WORD $0x4e679d47 // mul v7.8h, v10.8h, v7.8h
-	WORD $0x4e670d27 // sqadd v7.8h, v9.8h, v7.8h
-	WORD $0x4f0787e9 // movi v9.8h, #0xff
-	WORD $0x4e291c89 // and v9.16b, v4.16b, v9.16b
-	WORD $0x4f18550a // shl v10.8h, v8.8h, #8
-	WORD $0x4f18054a // sshr v10.8h, v10.8h, #8
-	WORD $0x4e6a9d29 // mul v9.8h, v9.8h, v10.8h
-	WORD $0x6f18048a // ushr v10.8h, v4.8h, #8
-	WORD $0x4f180508 // sshr v8.8h, v8.8h, #8
-	WORD $0x4e689d48 // mul v8.8h, v10.8h, v8.8h
-	WORD $0x4e680d28 // sqadd v8.8h, v9.8h, v8.8h
-	WORD $0x4e6784a5 // add v5.8h, v5.8h, v7.8h
-	WORD $0x4e6884c6 // add v6.8h, v6.8h, v8.8h
-	FLDPQ 1024(R1), (F7, F8)
-	WORD $0x6e27dc27 // fmul v7.4s, v1.4s, v7.4s
-	WORD $0x6e28dc08 // fmul v8.4s, v0.4s, v8.4s
-	WORD $0x4f0265e9 // movi v9.4s, #0x4f, lsl #24
-	WORD $0x6ea7e529 // fcmgt v9.4s, v9.4s, v7.4s
-	WORD $0x4e21a8e7 // fcvtns v7.4s, v7.4s
-	WORD $0x4f04640a // movi v10.4s, #0x80, lsl #24
-	WORD $0x6ee91d47 // bif v7.16b, v10.16b, v9.16b
-	WORD $0x4f0265e9 // movi v9.4s, #0x4f, lsl #24
-	WORD $0x6ea8e529 // fcmgt v9.4s, v9.4s, v8.4s
-	WORD $0x4e21a908 // fcvtns v8.4s, v8.4s
-	WORD $0x4f04640a // movi v10.4s, #0x80, lsl #24
-	WORD $0x6ee91d48 // bif v8.16b, v10.16b, v9.16b
-	FLDPQ 1088(R1), (F9, F10)
-	WORD $0x6e29dc29 // fmul v9.4s, v1.4s, v9.4s
-	WORD $0x6e2adc0a // fmul v10.4s, v0.4s, v10.4s
-	WORD $0x4f0265eb // movi v11.4s, #0x4f, lsl #24
-	WORD $0x6ea9e56b // fcmgt v11.4s, v11.4s, v9.4s
-	WORD $0x4e21a929 // fcvtns v9.4s, v9.4s
-	WORD $0x4f04640c // movi v12.4s, #0x80, lsl #24
-	WORD $0x6eeb1d89 // bif v9.16b, v12.16b, v11.16b
-	WORD $0x4f0265eb // movi v11.4s, #0x4f, lsl #24
-	WORD $0x6eaae56b // fcmgt v11.4s, v11.4s, v10.4s
-	WORD $0x4e21a94a // fcvtns v10.4s, v10.4s
-	WORD $0x4f04640c // movi v12.4s, #0x80, lsl #24
-	WORD $0x6eeb1d8a // bif v10.16b, v12.16b, v11.16b
-	FLDPQ 1152(R1), (F11, F12)
-	WORD $0x6e2bdc2b // fmul v11.4s, v1.4s, v11.4s
-	WORD $0x6e2cdc0c // fmul v12.4s, v0.4s, v12.4s
-	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
-	WORD $0x6eabe5ad // fcmgt v13.4s, v13.4s, v11.4s
-	WORD $0x4e21a96b // fcvtns v11.4s, v11.4s
-	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
-	WORD $0x6eed1dcb // bif v11.16b, v14.16b, v13.16b
-	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
-	WORD $0x6eace5ad // fcmgt v13.4s, v13.4s, v12.4s
-	WORD $0x4e21a98c // fcvtns v12.4s, v12.4s
-	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
-	WORD $0x6eed1dcc // bif v12.16b, v14.16b, v13.16b
-	FLDPQ 1216(R1), (F13, F14)
-	WORD $0x6e2ddc2d // fmul v13.4s, v1.4s, v13.4s
-	WORD $0x6e2edc0e // fmul v14.4s, v0.4s, v14.4s
-	WORD $0x4f0265ef // movi v15.4s, #0x4f, lsl #24
-	WORD $0x6eade5ef // fcmgt v15.4s, v15.4s, v13.4s
-	WORD $0x4e21a9ad // fcvtns v13.4s, v13.4s
-	WORD $0x4f046410 // movi v16.4s, #0x80, lsl #24
-	WORD $0x6eef1e0d // bif v13.16b, v16.16b, v15.16b
-	WORD $0x4f0265ef // movi v15.4s, #0x4f, lsl #24
-	WORD $0x6eaee5ef // fcmgt v15.4s, v15.4s, v14.4s
-	WORD $0x4e21a9ce // fcvtns v14.4s, v14.4s
-	WORD $0x4f046410 // movi v16.4s, #0x80, lsl #24
-	WORD $0x6eef1e0e // bif v14.16b, v16.16b, v15.16b
-	WORD $0x0e61496b // sqxtn v11.4h, v11.4s
-	WORD $0x4e6149ab // sqxtn2 v11.8h, v13.4s
-	WORD $0x0e61498c // sqxtn v12.4h, v12.4s
-	WORD $0x4e6149cc // sqxtn2 v12.8h, v14.4s
-	WORD $0x0e6148e7 // sqxtn v7.4h, v7.4s
-	WORD $0x4e614927 // sqxtn2 v7.8h, v9.4s
-	WORD $0x0e614908 // sqxtn v8.4h, v8.4s
-	WORD $0x4e614948 // sqxtn2 v8.8h, v10.4s
-	WORD $0x0e2148e7 // sqxtn v7.8b, v7.8h
-	WORD $0x4e214967 // sqxtn2 v7.16b, v11.8h
-	WORD $0x0e214908 // sqxtn v8.8b, v8.8h
-	WORD $0x4e214988 // sqxtn2 v8.16b, v12.8h
-	WORD $0x4e0200e7 // tbl v7.16b, {v7.16b}, v2.16b
-	WORD $0x4e030108 // tbl v8.16b, {v8.16b}, v3.16b
-	FSTPQ (F7, F8), 256(R0)
-	WORD $0x4f0787e9 // movi v9.8h, #0xff
-	WORD $0x4e291c89 // and v9.16b, v4.16b, v9.16b
-	WORD $0x4f1854ea // shl v10.8h, v7.8h, #8
-	WORD $0x4f18054a // sshr v10.8h, v10.8h, #8
-	WORD $0x4e6a9d29 // mul v9.8h, v9.8h, v10.8h
-	WORD $0x6f18048a // ushr v10.8h, v4.8h, #8
-	WORD $0x4f1804e7 // sshr v7.8h, v7.8h, #8
-	WORD $0x4e679d47 // mul v7.8h, v10.8h, v7.8h
-	WORD $0x4e670d27 // sqadd v7.8h, v9.8h, v7.8h
-	WORD $0x4f0787e9 // movi v9.8h, #0xff
-	WORD $0x4e291c89 // and v9.16b, v4.16b, v9.16b
-	WORD $0x4f18550a // shl v10.8h, v8.8h, #8
-	WORD $0x4f18054a // sshr v10.8h, v10.8h, #8
-	WORD $0x4e6a9d29 // mul v9.8h, v9.8h, v10.8h
-	WORD $0x6f18048a // ushr v10.8h, v4.8h, #8
-	WORD $0x4f180508 // sshr v8.8h, v8.8h, #8
-	WORD $0x4e689d48 // mul v8.8h, v10.8h, v8.8h
-	WORD $0x4e680d28 // sqadd v8.8h, v9.8h, v8.8h
-	WORD $0x4e6784a5 // add v5.8h, v5.8h, v7.8h
-	WORD $0x4e6884c6 // add v6.8h, v6.8h, v8.8h
-	FLDPQ 1280(R1), (F7, F8)
-	WORD $0x6e27dc27 // fmul v7.4s, v1.4s, v7.4s
-	WORD $0x6e28dc08 // fmul v8.4s, v0.4s, v8.4s
-	WORD $0x4f0265e9 // movi v9.4s, #0x4f, lsl #24
-	WORD $0x6ea7e529 // fcmgt v9.4s, v9.4s, v7.4s
-	WORD $0x4e21a8e7 // fcvtns v7.4s, v7.4s
-	WORD $0x4f04640a // movi v10.4s, #0x80, lsl #24
-	WORD $0x6ee91d47 // bif v7.16b, v10.16b, v9.16b
-	WORD $0x4f0265e9 // movi v9.4s, #0x4f, lsl #24
-	WORD $0x6ea8e529 // fcmgt v9.4s, v9.4s, v8.4s
-	WORD $0x4e21a908 // fcvtns v8.4s, v8.4s
-	WORD $0x4f04640a // movi v10.4s, #0x80, lsl #24
-	WORD $0x6ee91d48 // bif v8.16b, v10.16b, v9.16b
-	FLDPQ 1344(R1), (F9, F10)
-	WORD $0x6e29dc29 // fmul v9.4s, v1.4s, v9.4s
-	WORD $0x6e2adc0a // fmul v10.4s, v0.4s, v10.4s
-	WORD $0x4f0265eb // movi v11.4s, #0x4f, lsl #24
-	WORD $0x6ea9e56b // fcmgt v11.4s, v11.4s, v9.4s
-	WORD $0x4e21a929 // fcvtns v9.4s, v9.4s
-	WORD $0x4f04640c // movi v12.4s, #0x80, lsl #24
-	WORD $0x6eeb1d89 // bif v9.16b, v12.16b, v11.16b
-	WORD $0x4f0265eb // movi v11.4s, #0x4f, lsl #24
-	WORD $0x6eaae56b // fcmgt v11.4s, v11.4s, v10.4s
-	WORD $0x4e21a94a // fcvtns v10.4s, v10.4s
-	WORD $0x4f04640c // movi v12.4s, #0x80, lsl #24
-	WORD $0x6eeb1d8a // bif v10.16b, v12.16b, v11.16b
-	FLDPQ 1408(R1), (F11, F12)
-	WORD $0x6e2bdc2b // fmul v11.4s, v1.4s, v11.4s
-	WORD $0x6e2cdc0c // fmul v12.4s, v0.4s, v12.4s
-	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
-	WORD $0x6eabe5ad // fcmgt v13.4s, v13.4s, v11.4s
-	WORD $0x4e21a96b // fcvtns v11.4s, v11.4s
-	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
-	WORD $0x6eed1dcb // bif v11.16b, v14.16b, v13.16b
-	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
-	WORD $0x6eace5ad // fcmgt v13.4s, v13.4s, v12.4s
-	WORD $0x4e21a98c // fcvtns v12.4s, v12.4s
-	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
-	WORD $0x6eed1dcc // bif v12.16b, v14.16b, v13.16b
-	FLDPQ 1472(R1), (F13, F14)
-	WORD $0x6e2ddc2d // fmul v13.4s, v1.4s, v13.4s
-	WORD $0x6e2edc0e // fmul v14.4s, v0.4s, v14.4s
-	WORD $0x4f0265ef // movi v15.4s, #0x4f, lsl #24
-	WORD $0x6eade5ef // fcmgt v15.4s, v15.4s, v13.4s
-	WORD $0x4e21a9ad // fcvtns v13.4s, v13.4s
-	WORD $0x4f046410 // movi v16.4s, #0x80, lsl #24
-	WORD $0x6eef1e0d // bif v13.16b, v16.16b, v15.16b
-	WORD $0x4f0265ef // movi v15.4s, #0x4f, lsl #24
-	WORD $0x6eaee5ef // fcmgt v15.4s, v15.4s, v14.4s
-	WORD $0x4e21a9ce // fcvtns v14.4s, v14.4s
-	WORD $0x4f046410 // movi v16.4s, #0x80, lsl #24
-	WORD $0x6eef1e0e // bif v14.16b, v16.16b, v15.16b
-	WORD $0x0e61496b // sqxtn v11.4h, v11.4s
-	WORD $0x4e6149ab // sqxtn2 v11.8h, v13.4s
-	WORD $0x0e61498c // sqxtn v12.4h, v12.4s
-	WORD $0x4e6149cc // sqxtn2 v12.8h, v14.4s
-	WORD $0x0e6148e7 // sqxtn v7.4h, v7.4s
-	WORD $0x4e614927 // sqxtn2 v7.8h, v9.4s
-	WORD $0x0e614908 // sqxtn v8.4h, v8.4s
-	WORD $0x4e614948 // sqxtn2 v8.8h, v10.4s
-	WORD $0x0e2148e7 // sqxtn v7.8b, v7.8h
-	WORD $0x4e214967 // sqxtn2 v7.16b, v11.8h
-	WORD $0x0e214908 // sqxtn v8.8b, v8.8h
-	WORD $0x4e214988 // sqxtn2 v8.16b, v12.8h
-	WORD $0x4e0200e7 // tbl v7.16b, {v7.16b}, v2.16b
-	WORD $0x4e030108 // tbl v8.16b, {v8.16b}, v3.16b
-	FSTPQ (F7, F8), 320(R0)
-	WORD $0x4f0787e9 // movi v9.8h, #0xff
-	WORD $0x4e291c89 // and v9.16b, v4.16b, v9.16b
-	WORD $0x4f1854ea // shl v10.8h, v7.8h, #8
-	WORD $0x4f18054a // sshr v10.8h, v10.8h, #8
-	WORD $0x4e6a9d29 // mul v9.8h, v9.8h, v10.8h
-	WORD $0x6f18048a // ushr v10.8h, v4.8h, #8
-	WORD $0x4f1804e7 // sshr v7.8h, v7.8h, #8
-	WORD $0x4e679d47 // mul v7.8h, v10.8h, v7.8h
-	WORD $0x4e670d27 // sqadd v7.8h, v9.8h, v7.8h
-	WORD $0x4f0787e9 // movi v9.8h, #0xff
-	WORD $0x4e291c89 // and v9.16b, v4.16b, v9.16b
-	WORD $0x4f18550a // shl v10.8h, v8.8h, #8
-	WORD $0x4f18054a // sshr v10.8h, v10.8h, #8
-	WORD $0x4e6a9d29 // mul v9.8h, v9.8h, v10.8h
-	WORD $0x6f18048a // ushr v10.8h, v4.8h, #8
-	WORD $0x4f180508 // sshr v8.8h, v8.8h, #8
-	WORD $0x4e689d48 // mul v8.8h, v10.8h, v8.8h
-	WORD $0x4e680d28 // sqadd v8.8h, v9.8h, v8.8h
-	WORD $0x4e6784a5 // add v5.8h, v5.8h, v7.8h
-	WORD $0x4e6884c6 // add v6.8h, v6.8h, v8.8h
-	FLDPQ 1536(R1), (F7, F8)
-	WORD $0x6e27dc27 // fmul v7.4s, v1.4s, v7.4s
-	WORD $0x6e28dc08 // fmul v8.4s, v0.4s, v8.4s
-	WORD $0x4f0265e9 // movi v9.4s, #0x4f, lsl #24
-	WORD $0x6ea7e529 // fcmgt v9.4s, v9.4s, v7.4s
-	WORD $0x4e21a8e7 // fcvtns v7.4s, v7.4s
-	WORD $0x4f04640a // movi v10.4s, #0x80, lsl #24
-	WORD $0x6ee91d47 // bif v7.16b, v10.16b, v9.16b
-	WORD $0x4f0265e9 // movi v9.4s, #0x4f, lsl #24
-	WORD $0x6ea8e529 // fcmgt v9.4s, v9.4s, v8.4s
-	WORD $0x4e21a908 // fcvtns v8.4s, v8.4s
-	WORD $0x4f04640a // movi v10.4s, #0x80, lsl #24
-	WORD $0x6ee91d48 // bif v8.16b, v10.16b, v9.16b
-	FLDPQ 1600(R1), (F9, F10)
-	WORD $0x6e29dc29 // fmul v9.4s, v1.4s, v9.4s
-	WORD $0x6e2adc0a // fmul v10.4s, v0.4s, v10.4s
-	WORD $0x4f0265eb // movi v11.4s, #0x4f, lsl #24
-	WORD $0x6ea9e56b // fcmgt v11.4s, v11.4s, v9.4s
-	WORD $0x4e21a929 // fcvtns v9.4s, v9.4s
-	WORD $0x4f04640c // movi v12.4s, #0x80, lsl #24
-	WORD $0x6eeb1d89 // bif v9.16b, v12.16b, v11.16b
-	WORD $0x4f0265eb // movi v11.4s, #0x4f, lsl #24
-	WORD $0x6eaae56b // fcmgt v11.4s, v11.4s, v10.4s
-	WORD $0x4e21a94a // fcvtns v10.4s, v10.4s
-	WORD $0x4f04640c // movi v12.4s, #0x80, lsl #24
-	WORD $0x6eeb1d8a // bif v10.16b, v12.16b, v11.16b
-	FLDPQ 1664(R1), (F11, F12)
-	WORD $0x6e2bdc2b // fmul v11.4s, v1.4s, v11.4s
-	WORD $0x6e2cdc0c // fmul v12.4s, v0.4s, v12.4s
-	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
-	WORD $0x6eabe5ad // fcmgt v13.4s, v13.4s, v11.4s
-	WORD $0x4e21a96b // fcvtns v11.4s, v11.4s
-	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
-	WORD $0x6eed1dcb // bif v11.16b, v14.16b, v13.16b
-	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
-	WORD $0x6eace5ad // fcmgt v13.4s, v13.4s, v12.4s
-	WORD $0x4e21a98c // fcvtns v12.4s, v12.4s
-	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
-	WORD $0x6eed1dcc // bif v12.16b, v14.16b, v13.16b
-	FLDPQ 1728(R1), (F13, F14)
-	WORD $0x6e2ddc2d // fmul v13.4s, v1.4s, v13.4s
-	WORD $0x6e2edc0e // fmul v14.4s, v0.4s, v14.4s
-	WORD $0x4f0265ef // movi v15.4s, #0x4f, lsl #24
-	WORD $0x6eade5ef // fcmgt v15.4s, v15.4s, v13.4s
-	WORD $0x4e21a9ad // fcvtns v13.4s, v13.4s
-	WORD $0x4f046410 // movi v16.4s, #0x80, lsl #24
-	WORD $0x6eef1e0d // bif v13.16b, v16.16b, v15.16b
-	WORD $0x4f0265ef // movi v15.4s, #0x4f, lsl #24
-	WORD $0x6eaee5ef // fcmgt v15.4s, v15.4s, v14.4s
-	WORD $0x4e21a9ce // fcvtns v14.4s, v14.4s
-	WORD $0x4f046410 // movi v16.4s, #0x80, lsl #24
-	WORD $0x6eef1e0e // bif v14.16b, v16.16b, v15.16b
-	WORD $0x0e61496b // sqxtn v11.4h, v11.4s
-	WORD $0x4e6149ab // sqxtn2 v11.8h, v13.4s
-	WORD $0x0e61498c // sqxtn v12.4h, v12.4s
-	WORD $0x4e6149cc // sqxtn2 v12.8h, v14.4s
-	WORD $0x0e6148e7 // sqxtn v7.4h, v7.4s
-	WORD $0x4e614927 // sqxtn2 v7.8h, v9.4s
-	WORD $0x0e614908 // sqxtn v8.4h, v8.4s
-	WORD $0x4e614948 // sqxtn2 v8.8h, v10.4s
-	WORD $0x0e2148e7 // sqxtn v7.8b, v7.8h
-	WORD $0x4e214967 // sqxtn2 v7.16b, v11.8h
-	WORD $0x0e214908 // sqxtn v8.8b, v8.8h
-	WORD $0x4e214988 // sqxtn2 v8.16b, v12.8h
-	WORD $0x4e0200e7 // tbl v7.16b, {v7.16b}, v2.16b
-	WORD $0x4e030108 // tbl v8.16b, {v8.16b}, v3.16b
-	FSTPQ (F7, F8), 384(R0)
-	WORD $0x4f0787e9 // movi v9.8h, #0xff
-	WORD $0x4e291c89 // and v9.16b, v4.16b, v9.16b
-	WORD $0x4f1854ea // shl v10.8h, v7.8h, #8
-	WORD $0x4f18054a // sshr v10.8h, v10.8h, #8
-	WORD $0x4e6a9d29 // mul v9.8h, v9.8h, v10.8h
-	WORD $0x6f18048a // ushr v10.8h, v4.8h, #8
-	WORD $0x4f1804e7 // sshr v7.8h, v7.8h, #8
-	WORD $0x4e679d47 // mul v7.8h, v10.8h, v7.8h
-	WORD $0x4e670d27 // sqadd v7.8h, v9.8h, v7.8h
-	WORD $0x4f0787e9 // movi v9.8h, #0xff
-	WORD $0x4e291c89 // and v9.16b, v4.16b, v9.16b
-	WORD $0x4f18550a // shl v10.8h, v8.8h, #8
-	WORD $0x4f18054a // sshr v10.8h, v10.8h, #8
-	WORD $0x4e6a9d29 // mul v9.8h, v9.8h, v10.8h
-	WORD $0x6f18048a // ushr v10.8h, v4.8h, #8
-	WORD $0x4f180508 // sshr v8.8h, v8.8h, #8
-	WORD $0x4e689d48 // mul v8.8h, v10.8h, v8.8h
-	WORD $0x4e680d28 // sqadd v8.8h, v9.8h, v8.8h
-	WORD $0x4e6784a5 // add v5.8h, v5.8h, v7.8h
-	WORD $0x4e6884c6 // add v6.8h, v6.8h, v8.8h
-	FLDPQ 1792(R1), (F7, F8)
-	WORD $0x6e27dc27 // fmul v7.4s, v1.4s, v7.4s
-	WORD $0x6e28dc08 // fmul v8.4s, v0.4s, v8.4s
-	WORD $0x4f0265e9 // movi v9.4s, #0x4f, lsl #24
-	WORD $0x6ea7e529 // fcmgt v9.4s, v9.4s, v7.4s
-	WORD $0x4e21a8e7 // fcvtns v7.4s, v7.4s
-	WORD $0x4f04640a // movi v10.4s, #0x80, lsl #24
-	WORD $0x6ee91d47 // bif v7.16b, v10.16b, v9.16b
-	WORD $0x4f0265e9 // movi v9.4s, #0x4f, lsl #24
-	WORD $0x6ea8e529 // fcmgt v9.4s, v9.4s, v8.4s
-	WORD $0x4e21a908 // fcvtns v8.4s, v8.4s
-	WORD $0x4f04640a // movi v10.4s, #0x80, lsl #24
-	WORD $0x6ee91d48 // bif v8.16b, v10.16b, v9.16b
-	FLDPQ 1856(R1), (F9, F10)
-	WORD $0x6e29dc29 // fmul v9.4s, v1.4s, v9.4s
-	WORD $0x6e2adc0a // fmul v10.4s, v0.4s, v10.4s
-	WORD $0x4f0265eb // movi v11.4s, #0x4f, lsl #24
-	WORD $0x6ea9e56b // fcmgt v11.4s, v11.4s, v9.4s
-	WORD $0x4e21a929 // fcvtns v9.4s, v9.4s
-	WORD $0x4f04640c // movi v12.4s, #0x80, lsl #24
-	WORD $0x6eeb1d89 // bif v9.16b, v12.16b, v11.16b
-	WORD $0x4f0265eb // movi v11.4s, #0x4f, lsl #24
-	WORD $0x6eaae56b // fcmgt v11.4s, v11.4s, v10.4s
-	WORD $0x4e21a94a // fcvtns v10.4s, v10.4s
-	WORD $0x4f04640c // movi v12.4s, #0x80, lsl #24
-	WORD $0x6eeb1d8a // bif v10.16b, v12.16b, v11.16b
-	FLDPQ 1920(R1), (F11, F12)
-	WORD $0x6e2bdc2b // fmul v11.4s, v1.4s, v11.4s
-	WORD $0x6e2cdc0c // fmul v12.4s, v0.4s, v12.4s
-	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
-	WORD $0x6eabe5ad // fcmgt v13.4s, v13.4s, v11.4s
-	WORD $0x4e21a96b // fcvtns v11.4s, v11.4s
-	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
-	WORD $0x6eed1dcb // bif v11.16b, v14.16b, v13.16b
-	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
-	WORD $0x6eace5ad // fcmgt v13.4s, v13.4s, v12.4s
-	WORD $0x4e21a98c // fcvtns v12.4s, v12.4s
-	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
-	WORD $0x6eed1dcc // bif v12.16b, v14.16b, v13.16b
-	FLDPQ 1984(R1), (F13, F14)
-	WORD $0x6e2ddc21 // fmul v1.4s, v1.4s, v13.4s
-	WORD $0x6e2edc00 // fmul v0.4s, v0.4s, v14.4s
-	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
-	WORD $0x6ea1e5ad // fcmgt v13.4s, v13.4s, v1.4s
-	WORD $0x4e21a821 // fcvtns v1.4s, v1.4s
-	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
-	WORD $0x6eed1dc1 // bif v1.16b, v14.16b, v13.16b
-	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
-	WORD $0x6ea0e5ad // fcmgt v13.4s, v13.4s, v0.4s
-	WORD $0x4e21a800 // fcvtns v0.4s, v0.4s
-	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
-	WORD $0x6eed1dc0 // bif v0.16b, v14.16b, v13.16b
-	WORD $0x0e61496b // sqxtn v11.4h, v11.4s
-	WORD $0x4e61482b // sqxtn2 v11.8h, v1.4s
-	WORD $0x0e614981 // sqxtn v1.4h, v12.4s
-	WORD $0x4e614801 // sqxtn2 v1.8h, v0.4s
-	WORD $0x0e6148e0 // sqxtn v0.4h, v7.4s
-	WORD $0x4e614920 // sqxtn2 v0.8h, v9.4s
-	WORD $0x0e614907 // sqxtn v7.4h, v8.4s
-	WORD $0x4e614947 // sqxtn2 v7.8h, v10.4s
-	WORD $0x0e214800 // sqxtn v0.8b, v0.8h
-	WORD $0x4e214960 // sqxtn2 v0.16b, v11.8h
-	WORD $0x0e2148e7 // sqxtn v7.8b, v7.8h
-	WORD $0x4e214827 // sqxtn2 v7.16b, v1.8h
-	WORD $0x4e020000 // tbl v0.16b, {v0.16b}, v2.16b
-	WORD $0x4e0300e1 // tbl v1.16b, {v7.16b}, v3.16b
-	FSTPQ (F0, F1), 448(R0)
-	WORD $0x4f0787e2 // movi v2.8h, #0xff
-	WORD $0x4e221c82 // and v2.16b, v4.16b, v2.16b
-	WORD $0x4f185403 // shl v3.8h, v0.8h, #8
-	WORD $0x4f180463 // sshr v3.8h, v3.8h, #8
-	WORD $0x4e639c42 // mul v2.8h, v2.8h, v3.8h
-	WORD $0x6f180483 // ushr v3.8h, v4.8h, #8
-	WORD $0x4f180400 // sshr v0.8h, v0.8h, #8
-	WORD $0x4e609c60 // mul v0.8h, v3.8h, v0.8h
-	WORD $0x4e600c40 // sqadd v0.8h, v2.8h, v0.8h
-	WORD $0x4f0787e2 // movi v2.8h, #0xff
-	WORD $0x4e221c82 // and v2.16b, v4.16b, v2.16b
-	WORD $0x4f185423 // shl v3.8h, v1.8h, #8
-	WORD $0x4f180463 // sshr v3.8h, v3.8h, #8
-	WORD $0x4e639c42 // mul v2.8h, v2.8h, v3.8h
-	WORD $0x6f180483 // ushr v3.8h, v4.8h, #8
-	WORD $0x4f180421 // sshr v1.8h, v1.8h, #8
-	WORD $0x4e619c61 // mul v1.8h, v3.8h, v1.8h
-	WORD $0x4e610c41 // sqadd v1.8h, v2.8h, v1.8h
-	WORD $0x4e6084a0 // add v0.8h, v5.8h, v0.8h
-	WORD $0x4e6184c1 // add v1.8h, v6.8h, v1.8h
-	MOVD $table17<>(SB), R25
-	FMOVS 0(R25), F2
-	WORD $0x4e040442 // dup v2.4s, v2.s[0]
-	WORD $0x4e629c00 // mul v0.8h, v0.8h, v2.8h
-	WORD $0x4e629c21 // mul v1.8h, v1.8h, v2.8h
-	FSTPQ (F0, F1), 512(R0)
-	MOVD $constant4<>(SB), R26
-	FMOVS 0(R26), F0
-	WORD $0x4e040400 // dup v0.4s, v0.s[0]
-	FSTPQ (F0, F0), 576(R0)
+	FLDPQ 0(R0), (F0, F1)
+	WORD $0x6ea3e404 // fcmgt v4.4s, v0.4s, v3.4s
+	WORD $0x6ee41c60 // bif v0.16b, v3.16b, v4.16b
+	WORD $0x6ea2e423 // fcmgt v3.4s, v1.4s, v2.4s
+	WORD $0x6ee31c41 // bif v1.16b, v2.16b, v3.16b
+	FSTPQ (F0, F1), 0(R0)
 	ADD $32, R0
 	ADD $32, R1
 	SUB $1, R2
@@ -4721,9 +4041,9 @@ parts:
 parts_done:
 	RET
 
-// func roundWeightsSIMD(block []float32, x []float32)
-TEXT ·roundWeightsSIMD(SB), NOSPLIT, $80-48
-	MOVD block_base+0(FP), R0
+// func measureWeightsSIMD(squares []float32, x []float32)
+TEXT ·measureWeightsSIMD(SB), NOSPLIT, $80-48
+	MOVD squares_base+0(FP), R0
 	MOVD x_base+24(FP), R1
 	MOVD $2, R2
 	CMP $1, R2
@@ -5023,7 +4343,7 @@ parts:
 	WORD $0x6ee61d04 // bif v4.16b, v8.16b, v6.16b
 	WORD $0x6ea9e4a6 // fcmgt v6.4s, v5.4s, v9.4s
 	WORD $0x6ee61d25 // bif v5.16b, v9.16b, v6.16b
-	MOVD $constant5<>(SB), R19
+	MOVD $constant4<>(SB), R19
 	FMOVS 0(R19), F6
 	WORD $0x4e0404c6 // dup v6.4s, v6.s[0]
 	WORD $0x6ea0e447 // fcmgt v7.4s, v2.4s, v0.4s
@@ -5032,7 +4352,7 @@ parts:
 	WORD $0x6ee01c23 // bif v3.16b, v1.16b, v0.16b
 	WORD $0x6e26dc40 // fmul v0.4s, v2.4s, v6.4s
 	WORD $0x6e26dc61 // fmul v1.4s, v3.4s, v6.4s
-	MOVD $constant2<>(SB), R20
+	MOVD $constant3<>(SB), R20
 	FMOVS 0(R20), F2
 	WORD $0x4e040442 // dup v2.4s, v2.s[0]
 	WORD $0x6e22dc83 // fmul v3.4s, v4.4s, v2.4s
@@ -5041,32 +4361,48 @@ parts:
 	WORD $0x6ee41c03 // bif v3.16b, v0.16b, v4.16b
 	WORD $0x6ea1e440 // fcmgt v0.4s, v2.4s, v1.4s
 	WORD $0x6ee01c22 // bif v2.16b, v1.16b, v0.16b
-	MOVD $constant3<>(SB), R21
-	FMOVS 0(R21), F0
-	WORD $0x4e040400 // dup v0.4s, v0.s[0]
-	WORD $0x6ea3e401 // fcmgt v1.4s, v0.4s, v3.4s
-	VMOV V0.B16, V4.B16
-	WORD $0x6ee11c64 // bif v4.16b, v3.16b, v1.16b
-	WORD $0x6ea2e401 // fcmgt v1.4s, v0.4s, v2.4s
-	WORD $0x6ee11c40 // bif v0.16b, v2.16b, v1.16b
-	WORD $0x6ea1f881 // fsqrt v1.4s, v4.4s
+	FLDPQ 0(R0), (F0, F1)
+	WORD $0x6ea3e404 // fcmgt v4.4s, v0.4s, v3.4s
+	WORD $0x6ee41c60 // bif v0.16b, v3.16b, v4.16b
+	WORD $0x6ea2e423 // fcmgt v3.4s, v1.4s, v2.4s
+	WORD $0x6ee31c41 // bif v1.16b, v2.16b, v3.16b
+	FSTPQ (F0, F1), 0(R0)
+	ADD $32, R0
+	ADD $32, R1
+	SUB $1, R2
+	CMP $1, R2
+	BGE parts
+parts_done:
+	RET
+
+// func roundBlockSIMD(block []float32, x []float32, squares []float32)
+TEXT ·roundBlockSIMD(SB), NOSPLIT, $80-72
+	MOVD block_base+0(FP), R0
+	MOVD x_base+24(FP), R1
+	MOVD squares_base+48(FP), R2
+	MOVD $2, R3
+	CMP $1, R3
+	BLT parts_done
+parts:
+	FLDPQ 0(R2), (F0, F1)
 	WORD $0x6ea1f800 // fsqrt v0.4s, v0.4s
-	FSTPQ (F1, F0), 640(R0)
-	MOVD $constant0<>(SB), R22
-	FMOVS 0(R22), F2
+	WORD $0x6ea1f821 // fsqrt v1.4s, v1.4s
+	FSTPQ (F0, F1), 640(R0)
+	MOVD $constant0<>(SB), R19
+	FMOVS 0(R19), F2
 	WORD $0x4e040442 // dup v2.4s, v2.s[0]
-	WORD $0x6e21fc41 // fdiv v1.4s, v2.4s, v1.4s
 	WORD $0x6e20fc40 // fdiv v0.4s, v2.4s, v0.4s
-	MOVD $tokenBytes<>(SB), R23
-	FLDPQ 0(R23), (F2, F3)
-	MOVD $table16<>(SB), R24
-	FMOVS 0(R24), F4
+	WORD $0x6e21fc41 // fdiv v1.4s, v2.4s, v1.4s
+	MOVD $tokenBytes<>(SB), R20
+	FLDPQ 0(R20), (F2, F3)
+	MOVD $table16<>(SB), R21
+	FMOVS 0(R21), F4
 	WORD $0x4e040484 // dup v4.4s, v4.s[0]
 	WORD $0x6f00e405 // movi v5.2d, #0
 	WORD $0x6f00e406 // movi v6.2d, #0
 	FLDPQ 0(R1), (F7, F8)
-	WORD $0x6e27dc27 // fmul v7.4s, v1.4s, v7.4s
-	WORD $0x6e28dc08 // fmul v8.4s, v0.4s, v8.4s
+	WORD $0x6e27dc07 // fmul v7.4s, v0.4s, v7.4s
+	WORD $0x6e28dc28 // fmul v8.4s, v1.4s, v8.4s
 	WORD $0x4f0265e9 // movi v9.4s, #0x4f, lsl #24
 	WORD $0x6ea7e529 // fcmgt v9.4s, v9.4s, v7.4s
 	WORD $0x4e21a8e7 // fcvtns v7.4s, v7.4s
@@ -5078,8 +4414,8 @@ parts:
 	WORD $0x4f04640a // movi v10.4s, #0x80, lsl #24
 	WORD $0x6ee91d48 // bif v8.16b, v10.16b, v9.16b
 	FLDPQ 64(R1), (F9, F10)
-	WORD $0x6e29dc29 // fmul v9.4s, v1.4s, v9.4s
-	WORD $0x6e2adc0a // fmul v10.4s, v0.4s, v10.4s
+	WORD $0x6e29dc09 // fmul v9.4s, v0.4s, v9.4s
+	WORD $0x6e2adc2a // fmul v10.4s, v1.4s, v10.4s
 	WORD $0x4f0265eb // movi v11.4s, #0x4f, lsl #24
 	WORD $0x6ea9e56b // fcmgt v11.4s, v11.4s, v9.4s
 	WORD $0x4e21a929 // fcvtns v9.4s, v9.4s
@@ -5091,8 +4427,8 @@ parts:
 	WORD $0x4f04640c // movi v12.4s, #0x80, lsl #24
 	WORD $0x6eeb1d8a // bif v10.16b, v12.16b, v11.16b
 	FLDPQ 128(R1), (F11, F12)
-	WORD $0x6e2bdc2b // fmul v11.4s, v1.4s, v11.4s
-	WORD $0x6e2cdc0c // fmul v12.4s, v0.4s, v12.4s
+	WORD $0x6e2bdc0b // fmul v11.4s, v0.4s, v11.4s
+	WORD $0x6e2cdc2c // fmul v12.4s, v1.4s, v12.4s
 	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
 	WORD $0x6eabe5ad // fcmgt v13.4s, v13.4s, v11.4s
 	WORD $0x4e21a96b // fcvtns v11.4s, v11.4s
@@ -5104,8 +4440,8 @@ parts:
 	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
 	WORD $0x6eed1dcc // bif v12.16b, v14.16b, v13.16b
 	FLDPQ 192(R1), (F13, F14)
-	WORD $0x6e2ddc2d // fmul v13.4s, v1.4s, v13.4s
-	WORD $0x6e2edc0e // fmul v14.4s, v0.4s, v14.4s
+	WORD $0x6e2ddc0d // fmul v13.4s, v0.4s, v13.4s
+	WORD $0x6e2edc2e // fmul v14.4s, v1.4s, v14.4s
 	WORD $0x4f0265ef // movi v15.4s, #0x4f, lsl #24
 	WORD $0x6eade5ef // fcmgt v15.4s, v15.4s, v13.4s
 	WORD $0x4e21a9ad // fcvtns v13.4s, v13.4s
@@ -5152,8 +4488,8 @@ parts:
 	WORD $0x4e6784a5 // add v5.8h, v5.8h, v7.8h
 	WORD $0x4e6884c6 // add v6.8h, v6.8h, v8.8h
 	FLDPQ 256(R1), (F7, F8)
-	WORD $0x6e27dc27 // fmul v7.4s, v1.4s, v7.4s
-	WORD $0x6e28dc08 // fmul v8.4s, v0.4s, v8.4s
+	WORD $0x6e27dc07 // fmul v7.4s, v0.4s, v7.4s
+	WORD $0x6e28dc28 // fmul v8.4s, v1.4s, v8.4s
 	WORD $0x4f0265e9 // movi v9.4s, #0x4f, lsl #24
 	WORD $0x6ea7e529 // fcmgt v9.4s, v9.4s, v7.4s
 	WORD $0x4e21a8e7 // fcvtns v7.4s, v7.4s
@@ -5165,8 +4501,8 @@ parts:
 	WORD $0x4f04640a // movi v10.4s, #0x80, lsl #24
 	WORD $0x6ee91d48 // bif v8.16b, v10.16b, v9.16b
 	FLDPQ 320(R1), (F9, F10)
-	WORD $0x6e29dc29 // fmul v9.4s, v1.4s, v9.4s
-	WORD $0x6e2adc0a // fmul v10.4s, v0.4s, v10.4s
+	WORD $0x6e29dc09 // fmul v9.4s, v0.4s, v9.4s
+	WORD $0x6e2adc2a // fmul v10.4s, v1.4s, v10.4s
 	WORD $0x4f0265eb // movi v11.4s, #0x4f, lsl #24
 	WORD $0x6ea9e56b // fcmgt v11.4s, v11.4s, v9.4s
 	WORD $0x4e21a929 // fcvtns v9.4s, v9.4s
@@ -5178,8 +4514,8 @@ parts:
 	WORD $0x4f04640c // movi v12.4s, #0x80, lsl #24
 	WORD $0x6eeb1d8a // bif v10.16b, v12.16b, v11.16b
 	FLDPQ 384(R1), (F11, F12)
-	WORD $0x6e2bdc2b // fmul v11.4s, v1.4s, v11.4s
-	WORD $0x6e2cdc0c // fmul v12.4s, v0.4s, v12.4s
+	WORD $0x6e2bdc0b // fmul v11.4s, v0.4s, v11.4s
+	WORD $0x6e2cdc2c // fmul v12.4s, v1.4s, v12.4s
 	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
 	WORD $0x6eabe5ad // fcmgt v13.4s, v13.4s, v11.4s
 	WORD $0x4e21a96b // fcvtns v11.4s, v11.4s
@@ -5191,8 +4527,8 @@ parts:
 	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
 	WORD $0x6eed1dcc // bif v12.16b, v14.16b, v13.16b
 	FLDPQ 448(R1), (F13, F14)
-	WORD $0x6e2ddc2d // fmul v13.4s, v1.4s, v13.4s
-	WORD $0x6e2edc0e // fmul v14.4s, v0.4s, v14.4s
+	WORD $0x6e2ddc0d // fmul v13.4s, v0.4s, v13.4s
+	WORD $0x6e2edc2e // fmul v14.4s, v1.4s, v14.4s
 	WORD $0x4f0265ef // movi v15.4s, #0x4f, lsl #24
 	WORD $0x6eade5ef // fcmgt v15.4s, v15.4s, v13.4s
 	WORD $0x4e21a9ad // fcvtns v13.4s, v13.4s
@@ -5239,8 +4575,8 @@ parts:
 	WORD $0x4e6784a5 // add v5.8h, v5.8h, v7.8h
 	WORD $0x4e6884c6 // add v6.8h, v6.8h, v8.8h
 	FLDPQ 512(R1), (F7, F8)
-	WORD $0x6e27dc27 // fmul v7.4s, v1.4s, v7.4s
-	WORD $0x6e28dc08 // fmul v8.4s, v0.4s, v8.4s
+	WORD $0x6e27dc07 // fmul v7.4s, v0.4s, v7.4s
+	WORD $0x6e28dc28 // fmul v8.4s, v1.4s, v8.4s
 	WORD $0x4f0265e9 // movi v9.4s, #0x4f, lsl #24
 	WORD $0x6ea7e529 // fcmgt v9.4s, v9.4s, v7.4s
 	WORD $0x4e21a8e7 // fcvtns v7.4s, v7.4s
@@ -5252,8 +4588,8 @@ parts:
 	WORD $0x4f04640a // movi v10.4s, #0x80, lsl #24
 	WORD $0x6ee91d48 // bif v8.16b, v10.16b, v9.16b
 	FLDPQ 576(R1), (F9, F10)
-	WORD $0x6e29dc29 // fmul v9.4s, v1.4s, v9.4s
-	WORD $0x6e2adc0a // fmul v10.4s, v0.4s, v10.4s
+	WORD $0x6e29dc09 // fmul v9.4s, v0.4s, v9.4s
+	WORD $0x6e2adc2a // fmul v10.4s, v1.4s, v10.4s
 	WORD $0x4f0265eb // movi v11.4s, #0x4f, lsl #24
 	WORD $0x6ea9e56b // fcmgt v11.4s, v11.4s, v9.4s
 	WORD $0x4e21a929 // fcvtns v9.4s, v9.4s
@@ -5265,8 +4601,8 @@ parts:
 	WORD $0x4f04640c // movi v12.4s, #0x80, lsl #24
 	WORD $0x6eeb1d8a // bif v10.16b, v12.16b, v11.16b
 	FLDPQ 640(R1), (F11, F12)
-	WORD $0x6e2bdc2b // fmul v11.4s, v1.4s, v11.4s
-	WORD $0x6e2cdc0c // fmul v12.4s, v0.4s, v12.4s
+	WORD $0x6e2bdc0b // fmul v11.4s, v0.4s, v11.4s
+	WORD $0x6e2cdc2c // fmul v12.4s, v1.4s, v12.4s
 	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
 	WORD $0x6eabe5ad // fcmgt v13.4s, v13.4s, v11.4s
 	WORD $0x4e21a96b // fcvtns v11.4s, v11.4s
@@ -5278,8 +4614,8 @@ parts:
 	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
 	WORD $0x6eed1dcc // bif v12.16b, v14.16b, v13.16b
 	FLDPQ 704(R1), (F13, F14)
-	WORD $0x6e2ddc2d // fmul v13.4s, v1.4s, v13.4s
-	WORD $0x6e2edc0e // fmul v14.4s, v0.4s, v14.4s
+	WORD $0x6e2ddc0d // fmul v13.4s, v0.4s, v13.4s
+	WORD $0x6e2edc2e // fmul v14.4s, v1.4s, v14.4s
 	WORD $0x4f0265ef // movi v15.4s, #0x4f, lsl #24
 	WORD $0x6eade5ef // fcmgt v15.4s, v15.4s, v13.4s
 	WORD $0x4e21a9ad // fcvtns v13.4s, v13.4s
@@ -5326,8 +4662,8 @@ parts:
 	WORD $0x4e6784a5 // add v5.8h, v5.8h, v7.8h
 	WORD $0x4e6884c6 // add v6.8h, v6.8h, v8.8h
 	FLDPQ 768(R1), (F7, F8)
-	WORD $0x6e27dc27 // fmul v7.4s, v1.4s, v7.4s
-	WORD $0x6e28dc08 // fmul v8.4s, v0.4s, v8.4s
+	WORD $0x6e27dc07 // fmul v7.4s, v0.4s, v7.4s
+	WORD $0x6e28dc28 // fmul v8.4s, v1.4s, v8.4s
 	WORD $0x4f0265e9 // movi v9.4s, #0x4f, lsl #24
 	WORD $0x6ea7e529 // fcmgt v9.4s, v9.4s, v7.4s
 	WORD $0x4e21a8e7 // fcvtns v7.4s, v7.4s
@@ -5339,8 +4675,8 @@ parts:
 	WORD $0x4f04640a // movi v10.4s, #0x80, lsl #24
 	WORD $0x6ee91d48 // bif v8.16b, v10.16b, v9.16b
 	FLDPQ 832(R1), (F9, F10)
-	WORD $0x6e29dc29 // fmul v9.4s, v1.4s, v9.4s
-	WORD $0x6e2adc0a // fmul v10.4s, v0.4s, v10.4s
+	WORD $0x6e29dc09 // fmul v9.4s, v0.4s, v9.4s
+	WORD $0x6e2adc2a // fmul v10.4s, v1.4s, v10.4s
 	WORD $0x4f0265eb // movi v11.4s, #0x4f, lsl #24
 	WORD $0x6ea9e56b // fcmgt v11.4s, v11.4s, v9.4s
 	WORD $0x4e21a929 // fcvtns v9.4s, v9.4s
@@ -5352,8 +4688,8 @@ parts:
 	WORD $0x4f04640c // movi v12.4s, #0x80, lsl #24
 	WORD $0x6eeb1d8a // bif v10.16b, v12.16b, v11.16b
 	FLDPQ 896(R1), (F11, F12)
-	WORD $0x6e2bdc2b // fmul v11.4s, v1.4s, v11.4s
-	WORD $0x6e2cdc0c // fmul v12.4s, v0.4s, v12.4s
+	WORD $0x6e2bdc0b // fmul v11.4s, v0.4s, v11.4s
+	WORD $0x6e2cdc2c // fmul v12.4s, v1.4s, v12.4s
 	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
 	WORD $0x6eabe5ad // fcmgt v13.4s, v13.4s, v11.4s
 	WORD $0x4e21a96b // fcvtns v11.4s, v11.4s
@@ -5365,8 +4701,8 @@ parts:
 	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
 	WORD $0x6eed1dcc // bif v12.16b, v14.16b, v13.16b
 	FLDPQ 960(R1), (F13, F14)
-	WORD $0x6e2ddc2d // fmul v13.4s, v1.4s, v13.4s
-	WORD $0x6e2edc0e // fmul v14.4s, v0.4s, v14.4s
+	WORD $0x6e2ddc0d // fmul v13.4s, v0.4s, v13.4s
+	WORD $0x6e2edc2e // fmul v14.4s, v1.4s, v14.4s
 	WORD $0x4f0265ef // movi v15.4s, #0x4f, lsl #24
 	WORD $0x6eade5ef // fcmgt v15.4s, v15.4s, v13.4s
 	WORD $0x4e21a9ad // fcvtns v13.4s, v13.4s
@@ -5413,8 +4749,8 @@ parts:
 	WORD $0x4e6784a5 // add v5.8h, v5.8h, v7.8h
 	WORD $0x4e6884c6 // add v6.8h, v6.8h, v8.8h
 	FLDPQ 1024(R1), (F7, F8)
-	WORD $0x6e27dc27 // fmul v7.4s, v1.4s, v7.4s
-	WORD $0x6e28dc08 // fmul v8.4s, v0.4s, v8.4s
+	WORD $0x6e27dc07 // fmul v7.4s, v0.4s, v7.4s
+	WORD $0x6e28dc28 // fmul v8.4s, v1.4s, v8.4s
 	WORD $0x4f0265e9 // movi v9.4s, #0x4f, lsl #24
 	WORD $0x6ea7e529 // fcmgt v9.4s, v9.4s, v7.4s
 	WORD $0x4e21a8e7 // fcvtns v7.4s, v7.4s
@@ -5426,8 +4762,8 @@ parts:
 	WORD $0x4f04640a // movi v10.4s, #0x80, lsl #24
 	WORD $0x6ee91d48 // bif v8.16b, v10.16b, v9.16b
 	FLDPQ 1088(R1), (F9, F10)
-	WORD $0x6e29dc29 // fmul v9.4s, v1.4s, v9.4s
-	WORD $0x6e2adc0a // fmul v10.4s, v0.4s, v10.4s
+	WORD $0x6e29dc09 // fmul v9.4s, v0.4s, v9.4s
+	WORD $0x6e2adc2a // fmul v10.4s, v1.4s, v10.4s
 	WORD $0x4f0265eb // movi v11.4s, #0x4f, lsl #24
 	WORD $0x6ea9e56b // fcmgt v11.4s, v11.4s, v9.4s
 	WORD $0x4e21a929 // fcvtns v9.4s, v9.4s
@@ -5439,8 +4775,8 @@ parts:
 	WORD $0x4f04640c // movi v12.4s, #0x80, lsl #24
 	WORD $0x6eeb1d8a // bif v10.16b, v12.16b, v11.16b
 	FLDPQ 1152(R1), (F11, F12)
-	WORD $0x6e2bdc2b // fmul v11.4s, v1.4s, v11.4s
-	WORD $0x6e2cdc0c // fmul v12.4s, v0.4s, v12.4s
+	WORD $0x6e2bdc0b // fmul v11.4s, v0.4s, v11.4s
+	WORD $0x6e2cdc2c // fmul v12.4s, v1.4s, v12.4s
 	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
 	WORD $0x6eabe5ad // fcmgt v13.4s, v13.4s, v11.4s
 	WORD $0x4e21a96b // fcvtns v11.4s, v11.4s
@@ -5452,8 +4788,8 @@ parts:
 	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
 	WORD $0x6eed1dcc // bif v12.16b, v14.16b, v13.16b
 	FLDPQ 1216(R1), (F13, F14)
-	WORD $0x6e2ddc2d // fmul v13.4s, v1.4s, v13.4s
-	WORD $0x6e2edc0e // fmul v14.4s, v0.4s, v14.4s
+	WORD $0x6e2ddc0d // fmul v13.4s, v0.4s, v13.4s
+	WORD $0x6e2edc2e // fmul v14.4s, v1.4s, v14.4s
 	WORD $0x4f0265ef // movi v15.4s, #0x4f, lsl #24
 	WORD $0x6eade5ef // fcmgt v15.4s, v15.4s, v13.4s
 	WORD $0x4e21a9ad // fcvtns v13.4s, v13.4s
@@ -5500,8 +4836,8 @@ parts:
 	WORD $0x4e6784a5 // add v5.8h, v5.8h, v7.8h
 	WORD $0x4e6884c6 // add v6.8h, v6.8h, v8.8h
 	FLDPQ 1280(R1), (F7, F8)
-	WORD $0x6e27dc27 // fmul v7.4s, v1.4s, v7.4s
-	WORD $0x6e28dc08 // fmul v8.4s, v0.4s, v8.4s
+	WORD $0x6e27dc07 // fmul v7.4s, v0.4s, v7.4s
+	WORD $0x6e28dc28 // fmul v8.4s, v1.4s, v8.4s
 	WORD $0x4f0265e9 // movi v9.4s, #0x4f, lsl #24
 	WORD $0x6ea7e529 // fcmgt v9.4s, v9.4s, v7.4s
 	WORD $0x4e21a8e7 // fcvtns v7.4s, v7.4s
@@ -5513,8 +4849,8 @@ parts:
 	WORD $0x4f04640a // movi v10.4s, #0x80, lsl #24
 	WORD $0x6ee91d48 // bif v8.16b, v10.16b, v9.16b
 	FLDPQ 1344(R1), (F9, F10)
-	WORD $0x6e29dc29 // fmul v9.4s, v1.4s, v9.4s
-	WORD $0x6e2adc0a // fmul v10.4s, v0.4s, v10.4s
+	WORD $0x6e29dc09 // fmul v9.4s, v0.4s, v9.4s
+	WORD $0x6e2adc2a // fmul v10.4s, v1.4s, v10.4s
 	WORD $0x4f0265eb // movi v11.4s, #0x4f, lsl #24
 	WORD $0x6ea9e56b // fcmgt v11.4s, v11.4s, v9.4s
 	WORD $0x4e21a929 // fcvtns v9.4s, v9.4s
@@ -5526,8 +4862,8 @@ parts:
 	WORD $0x4f04640c // movi v12.4s, #0x80, lsl #24
 	WORD $0x6eeb1d8a // bif v10.16b, v12.16b, v11.16b
 	FLDPQ 1408(R1), (F11, F12)
-	WORD $0x6e2bdc2b // fmul v11.4s, v1.4s, v11.4s
-	WORD $0x6e2cdc0c // fmul v12.4s, v0.4s, v12.4s
+	WORD $0x6e2bdc0b // fmul v11.4s, v0.4s, v11.4s
+	WORD $0x6e2cdc2c // fmul v12.4s, v1.4s, v12.4s
 	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
 	WORD $0x6eabe5ad // fcmgt v13.4s, v13.4s, v11.4s
 	WORD $0x4e21a96b // fcvtns v11.4s, v11.4s
@@ -5539,8 +4875,8 @@ parts:
 	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
 	WORD $0x6eed1dcc // bif v12.16b, v14.16b, v13.16b
 	FLDPQ 1472(R1), (F13, F14)
-	WORD $0x6e2ddc2d // fmul v13.4s, v1.4s, v13.4s
-	WORD $0x6e2edc0e // fmul v14.4s, v0.4s, v14.4s
+	WORD $0x6e2ddc0d // fmul v13.4s, v0.4s, v13.4s
+	WORD $0x6e2edc2e // fmul v14.4s, v1.4s, v14.4s
 	WORD $0x4f0265ef // movi v15.4s, #0x4f, lsl #24
 	WORD $0x6eade5ef // fcmgt v15.4s, v15.4s, v13.4s
 	WORD $0x4e21a9ad // fcvtns v13.4s, v13.4s
@@ -5587,8 +4923,8 @@ parts:
 	WORD $0x4e6784a5 // add v5.8h, v5.8h, v7.8h
 	WORD $0x4e6884c6 // add v6.8h, v6.8h, v8.8h
 	FLDPQ 1536(R1), (F7, F8)
-	WORD $0x6e27dc27 // fmul v7.4s, v1.4s, v7.4s
-	WORD $0x6e28dc08 // fmul v8.4s, v0.4s, v8.4s
+	WORD $0x6e27dc07 // fmul v7.4s, v0.4s, v7.4s
+	WORD $0x6e28dc28 // fmul v8.4s, v1.4s, v8.4s
 	WORD $0x4f0265e9 // movi v9.4s, #0x4f, lsl #24
 	WORD $0x6ea7e529 // fcmgt v9.4s, v9.4s, v7.4s
 	WORD $0x4e21a8e7 // fcvtns v7.4s, v7.4s
@@ -5600,8 +4936,8 @@ parts:
 	WORD $0x4f04640a // movi v10.4s, #0x80, lsl #24
 	WORD $0x6ee91d48 // bif v8.16b, v10.16b, v9.16b
 	FLDPQ 1600(R1), (F9, F10)
-	WORD $0x6e29dc29 // fmul v9.4s, v1.4s, v9.4s
-	WORD $0x6e2adc0a // fmul v10.4s, v0.4s, v10.4s
+	WORD $0x6e29dc09 // fmul v9.4s, v0.4s, v9.4s
+	WORD $0x6e2adc2a // fmul v10.4s, v1.4s, v10.4s
 	WORD $0x4f0265eb // movi v11.4s, #0x4f, lsl #24
 	WORD $0x6ea9e56b // fcmgt v11.4s, v11.4s, v9.4s
 	WORD $0x4e21a929 // fcvtns v9.4s, v9.4s
@@ -5613,8 +4949,8 @@ parts:
 	WORD $0x4f04640c // movi v12.4s, #0x80, lsl #24
 	WORD $0x6eeb1d8a // bif v10.16b, v12.16b, v11.16b
 	FLDPQ 1664(R1), (F11, F12)
-	WORD $0x6e2bdc2b // fmul v11.4s, v1.4s, v11.4s
-	WORD $0x6e2cdc0c // fmul v12.4s, v0.4s, v12.4s
+	WORD $0x6e2bdc0b // fmul v11.4s, v0.4s, v11.4s
+	WORD $0x6e2cdc2c // fmul v12.4s, v1.4s, v12.4s
 	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
 	WORD $0x6eabe5ad // fcmgt v13.4s, v13.4s, v11.4s
 	WORD $0x4e21a96b // fcvtns v11.4s, v11.4s
@@ -5626,8 +4962,8 @@ parts:
 	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
 	WORD $0x6eed1dcc // bif v12.16b, v14.16b, v13.16b
 	FLDPQ 1728(R1), (F13, F14)
-	WORD $0x6e2ddc2d // fmul v13.4s, v1.4s, v13.4s
-	WORD $0x6e2edc0e // fmul v14.4s, v0.4s, v14.4s
+	WORD $0x6e2ddc0d // fmul v13.4s, v0.4s, v13.4s
+	WORD $0x6e2edc2e // fmul v14.4s, v1.4s, v14.4s
 	WORD $0x4f0265ef // movi v15.4s, #0x4f, lsl #24
 	WORD $0x6eade5ef // fcmgt v15.4s, v15.4s, v13.4s
 	WORD $0x4e21a9ad // fcvtns v13.4s, v13.4s
@@ -5674,8 +5010,8 @@ parts:
 	WORD $0x4e6784a5 // add v5.8h, v5.8h, v7.8h
 	WORD $0x4e6884c6 // add v6.8h, v6.8h, v8.8h
 	FLDPQ 1792(R1), (F7, F8)
-	WORD $0x6e27dc27 // fmul v7.4s, v1.4s, v7.4s
-	WORD $0x6e28dc08 // fmul v8.4s, v0.4s, v8.4s
+	WORD $0x6e27dc07 // fmul v7.4s, v0.4s, v7.4s
+	WORD $0x6e28dc28 // fmul v8.4s, v1.4s, v8.4s
 	WORD $0x4f0265e9 // movi v9.4s, #0x4f, lsl #24
 	WORD $0x6ea7e529 // fcmgt v9.4s, v9.4s, v7.4s
 	WORD $0x4e21a8e7 // fcvtns v7.4s, v7.4s
@@ -5687,8 +5023,8 @@ parts:
 	WORD $0x4f04640a // movi v10.4s, #0x80, lsl #24
 	WORD $0x6ee91d48 // bif v8.16b, v10.16b, v9.16b
 	FLDPQ 1856(R1), (F9, F10)
-	WORD $0x6e29dc29 // fmul v9.4s, v1.4s, v9.4s
-	WORD $0x6e2adc0a // fmul v10.4s, v0.4s, v10.4s
+	WORD $0x6e29dc09 // fmul v9.4s, v0.4s, v9.4s
+	WORD $0x6e2adc2a // fmul v10.4s, v1.4s, v10.4s
 	WORD $0x4f0265eb // movi v11.4s, #0x4f, lsl #24
 	WORD $0x6ea9e56b // fcmgt v11.4s, v11.4s, v9.4s
 	WORD $0x4e21a929 // fcvtns v9.4s, v9.4s
@@ -5700,8 +5036,8 @@ parts:
 	WORD $0x4f04640c // movi v12.4s, #0x80, lsl #24
 	WORD $0x6eeb1d8a // bif v10.16b, v12.16b, v11.16b
 	FLDPQ 1920(R1), (F11, F12)
-	WORD $0x6e2bdc2b // fmul v11.4s, v1.4s, v11.4s
-	WORD $0x6e2cdc0c // fmul v12.4s, v0.4s, v12.4s
+	WORD $0x6e2bdc0b // fmul v11.4s, v0.4s, v11.4s
+	WORD $0x6e2cdc2c // fmul v12.4s, v1.4s, v12.4s
 	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
 	WORD $0x6eabe5ad // fcmgt v13.4s, v13.4s, v11.4s
 	WORD $0x4e21a96b // fcvtns v11.4s, v11.4s
@@ -5713,31 +5049,31 @@ parts:
 	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
 	WORD $0x6eed1dcc // bif v12.16b, v14.16b, v13.16b
 	FLDPQ 1984(R1), (F13, F14)
-	WORD $0x6e2ddc21 // fmul v1.4s, v1.4s, v13.4s
-	WORD $0x6e2edc00 // fmul v0.4s, v0.4s, v14.4s
-	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
-	WORD $0x6ea1e5ad // fcmgt v13.4s, v13.4s, v1.4s
-	WORD $0x4e21a821 // fcvtns v1.4s, v1.4s
-	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
-	WORD $0x6eed1dc1 // bif v1.16b, v14.16b, v13.16b
+	WORD $0x6e2ddc00 // fmul v0.4s, v0.4s, v13.4s
+	WORD $0x6e2edc21 // fmul v1.4s, v1.4s, v14.4s
 	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
 	WORD $0x6ea0e5ad // fcmgt v13.4s, v13.4s, v0.4s
 	WORD $0x4e21a800 // fcvtns v0.4s, v0.4s
 	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
 	WORD $0x6eed1dc0 // bif v0.16b, v14.16b, v13.16b
+	WORD $0x4f0265ed // movi v13.4s, #0x4f, lsl #24
+	WORD $0x6ea1e5ad // fcmgt v13.4s, v13.4s, v1.4s
+	WORD $0x4e21a821 // fcvtns v1.4s, v1.4s
+	WORD $0x4f04640e // movi v14.4s, #0x80, lsl #24
+	WORD $0x6eed1dc1 // bif v1.16b, v14.16b, v13.16b
 	WORD $0x0e61496b // sqxtn v11.4h, v11.4s
-	WORD $0x4e61482b // sqxtn2 v11.8h, v1.4s
-	WORD $0x0e614981 // sqxtn v1.4h, v12.4s
-	WORD $0x4e614801 // sqxtn2 v1.8h, v0.4s
-	WORD $0x0e6148e0 // sqxtn v0.4h, v7.4s
-	WORD $0x4e614920 // sqxtn2 v0.8h, v9.4s
+	WORD $0x4e61480b // sqxtn2 v11.8h, v0.4s
+	WORD $0x0e614980 // sqxtn v0.4h, v12.4s
+	WORD $0x4e614820 // sqxtn2 v0.8h, v1.4s
+	WORD $0x0e6148e1 // sqxtn v1.4h, v7.4s
+	WORD $0x4e614921 // sqxtn2 v1.8h, v9.4s
 	WORD $0x0e614907 // sqxtn v7.4h, v8.4s
 	WORD $0x4e614947 // sqxtn2 v7.8h, v10.4s
-	WORD $0x0e214800 // sqxtn v0.8b, v0.8h
-	WORD $0x4e214960 // sqxtn2 v0.16b, v11.8h
+	WORD $0x0e214821 // sqxtn v1.8b, v1.8h
+	WORD $0x4e214961 // sqxtn2 v1.16b, v11.8h
 	WORD $0x0e2148e7 // sqxtn v7.8b, v7.8h
-	WORD $0x4e214827 // sqxtn2 v7.16b, v1.8h
-	WORD $0x4e020000 // tbl v0.16b, {v0.16b}, v2.16b
+	WORD $0x4e214807 // sqxtn2 v7.16b, v0.8h
+	WORD $0x4e020020 // tbl v0.16b, {v1.16b}, v2.16b
 	WORD $0x4e0300e1 // tbl v1.16b, {v7.16b}, v3.16b
 	FSTPQ (F0, F1), 448(R0)
 	WORD $0x4f0787e2 // movi v2.8h, #0xff
@@ -5760,20 +5096,21 @@ parts:
 	WORD $0x4e610c41 // sqadd v1.8h, v2.8h, v1.8h
 	WORD $0x4e6084a0 // add v0.8h, v5.8h, v0.8h
 	WORD $0x4e6184c1 // add v1.8h, v6.8h, v1.8h
-	MOVD $table17<>(SB), R25
-	FMOVS 0(R25), F2
+	MOVD $table17<>(SB), R22
+	FMOVS 0(R22), F2
 	WORD $0x4e040442 // dup v2.4s, v2.s[0]
 	WORD $0x4e629c00 // mul v0.8h, v0.8h, v2.8h
 	WORD $0x4e629c21 // mul v1.8h, v1.8h, v2.8h
 	FSTPQ (F0, F1), 512(R0)
-	MOVD $constant4<>(SB), R26
-	FMOVS 0(R26), F0
+	MOVD $constant5<>(SB), R23
+	FMOVS 0(R23), F0
 	WORD $0x4e040400 // dup v0.4s, v0.s[0]
 	FSTPQ (F0, F0), 576(R0)
 	ADD $32, R0
 	ADD $32, R1
-	SUB $1, R2
-	CMP $1, R2
+	ADD $32, R2
+	SUB $1, R3
+	CMP $1, R3
 	BGE parts
 parts_done:
 	RET
@@ -5810,7 +5147,7 @@ rows:
 	MOVD bStride+40(FP), R9
 	LSL $2, R9
 	MOVD R8, R8
-	MOVD $constant4<>(SB), R19
+	MOVD $constant5<>(SB), R19
 	MOVD blocks+8(FP), R9
 	CMP $1, R9
 	BLT rows_0_blocks_done
@@ -7298,6 +6635,46 @@ rows_0_blocks:
 	CMP $1, R9
 	BGE rows_0_blocks
 rows_0_blocks_done:
+	FLDPQ 0(R8), (F0, F1)
+	FLDPQ 32(R8), (F2, F3)
+	FLDPQ 0(R7), (F4, F5)
+	WORD $0x6e24dc00 // fmul v0.4s, v0.4s, v4.4s
+	WORD $0x6e25dc21 // fmul v1.4s, v1.4s, v5.4s
+	FLDPQ 32(R7), (F4, F5)
+	WORD $0x6e24dc42 // fmul v2.4s, v2.4s, v4.4s
+	WORD $0x6e25dc63 // fmul v3.4s, v3.4s, v5.4s
+	FSTPQ (F0, F1), 0(R7)
+	FSTPQ (F2, F3), 32(R7)
+	FLDPQ 0(R8), (F0, F1)
+	FLDPQ 32(R8), (F2, F3)
+	FLDPQ 64(R7), (F4, F5)
+	WORD $0x6e24dc00 // fmul v0.4s, v0.4s, v4.4s
+	WORD $0x6e25dc21 // fmul v1.4s, v1.4s, v5.4s
+	FLDPQ 96(R7), (F4, F5)
+	WORD $0x6e24dc42 // fmul v2.4s, v2.4s, v4.4s
+	WORD $0x6e25dc63 // fmul v3.4s, v3.4s, v5.4s
+	FSTPQ (F0, F1), 64(R7)
+	FSTPQ (F2, F3), 96(R7)
+	FLDPQ 0(R8), (F0, F1)
+	FLDPQ 32(R8), (F2, F3)
+	FLDPQ 128(R7), (F4, F5)
+	WORD $0x6e24dc00 // fmul v0.4s, v0.4s, v4.4s
+	WORD $0x6e25dc21 // fmul v1.4s, v1.4s, v5.4s
+	FLDPQ 160(R7), (F4, F5)
+	WORD $0x6e24dc42 // fmul v2.4s, v2.4s, v4.4s
+	WORD $0x6e25dc63 // fmul v3.4s, v3.4s, v5.4s
+	FSTPQ (F0, F1), 128(R7)
+	FSTPQ (F2, F3), 160(R7)
+	FLDPQ 0(R8), (F0, F1)
+	FLDPQ 32(R8), (F2, F3)
+	FLDPQ 192(R7), (F4, F5)
+	WORD $0x6e24dc00 // fmul v0.4s, v0.4s, v4.4s
+	WORD $0x6e25dc21 // fmul v1.4s, v1.4s, v5.4s
+	FLDPQ 224(R7), (F4, F5)
+	WORD $0x6e24dc42 // fmul v2.4s, v2.4s, v4.4s
+	WORD $0x6e25dc63 // fmul v3.4s, v3.4s, v5.4s
+	FSTPQ (F0, F1), 192(R7)
+	FSTPQ (F2, F3), 224(R7)
 	MOVBU add+72(FP), R16
 	CMPW $0, R16
 	BEQ rows_0_bias
@@ -7452,7 +6829,7 @@ rows:
 	MOVD bStride+40(FP), R9
 	LSL $2, R9
 	MOVD R8, R8
-	MOVD $constant4<>(SB), R19
+	MOVD $constant5<>(SB), R19
 	FMOVS 0(R19), F0
 	WORD $0x4e040400 // dup v0.4s, v0.s[0]
 	MOVD blocks+8(FP), R9
@@ -7722,6 +7099,46 @@ rows_0_blocks:
 	CMP $1, R9
 	BGE rows_0_blocks
 rows_0_blocks_done:
+	FLDPQ 0(R8), (F0, F1)
+	FLDPQ 32(R8), (F2, F3)
+	FLDPQ 0(R7), (F4, F5)
+	WORD $0x6e24dc00 // fmul v0.4s, v0.4s, v4.4s
+	WORD $0x6e25dc21 // fmul v1.4s, v1.4s, v5.4s
+	FLDPQ 32(R7), (F4, F5)
+	WORD $0x6e24dc42 // fmul v2.4s, v2.4s, v4.4s
+	WORD $0x6e25dc63 // fmul v3.4s, v3.4s, v5.4s
+	FSTPQ (F0, F1), 0(R7)
+	FSTPQ (F2, F3), 32(R7)
+	FLDPQ 0(R8), (F0, F1)
+	FLDPQ 32(R8), (F2, F3)
+	FLDPQ 64(R7), (F4, F5)
+	WORD $0x6e24dc00 // fmul v0.4s, v0.4s, v4.4s
+	WORD $0x6e25dc21 // fmul v1.4s, v1.4s, v5.4s
+	FLDPQ 96(R7), (F4, F5)
+	WORD $0x6e24dc42 // fmul v2.4s, v2.4s, v4.4s
+	WORD $0x6e25dc63 // fmul v3.4s, v3.4s, v5.4s
+	FSTPQ (F0, F1), 64(R7)
+	FSTPQ (F2, F3), 96(R7)
+	FLDPQ 0(R8), (F0, F1)
+	FLDPQ 32(R8), (F2, F3)
+	FLDPQ 128(R7), (F4, F5)
+	WORD $0x6e24dc00 // fmul v0.4s, v0.4s, v4.4s
+	WORD $0x6e25dc21 // fmul v1.4s, v1.4s, v5.4s
+	FLDPQ 160(R7), (F4, F5)
+	WORD $0x6e24dc42 // fmul v2.4s, v2.4s, v4.4s
+	WORD $0x6e25dc63 // fmul v3.4s, v3.4s, v5.4s
+	FSTPQ (F0, F1), 128(R7)
+	FSTPQ (F2, F3), 160(R7)
+	FLDPQ 0(R8), (F0, F1)
+	FLDPQ 32(R8), (F2, F3)
+	FLDPQ 192(R7), (F4, F5)
+	WORD $0x6e24dc00 // fmul v0.4s, v0.4s, v4.4s
+	WORD $0x6e25dc21 // fmul v1.4s, v1.4s, v5.4s
+	FLDPQ 224(R7), (F4, F5)
+	WORD $0x6e24dc42 // fmul v2.4s, v2.4s, v4.4s
+	WORD $0x6e25dc63 // fmul v3.4s, v3.4s, v5.4s
+	FSTPQ (F0, F1), 192(R7)
+	FSTPQ (F2, F3), 224(R7)
 	MOVBU add+72(FP), R16
 	CMPW $0, R16
 	BEQ rows_0_bias
@@ -7844,6 +7261,375 @@ rows_0_finished:
 rows_done:
 	RET
 
+// func multiplyCoarse1VNNISIMD(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
+TEXT ·multiplyCoarse1VNNISIMD(SB), NOSPLIT, $80-88
+	MOVD a+16(FP), R0
+	MOVD ahead+80(FP), R1
+	MOVD scales+24(FP), R2
+	MOVD bias+64(FP), R3
+	MOVD c+48(FP), R6
+	MOVD cStride+56(FP), R7
+	LSL $2, R7
+	MOVD R6, R6
+	MOVD rows+0(FP), R16
+	CMP $4, R16
+	BLT rows_done
+rows:
+	WORD $0x6f00e400 // movi v0.2d, #0
+	VMOV V0.B16, V1.B16
+	VMOV V0.B16, V2.B16
+	VMOV V0.B16, V3.B16
+	WORD $0x6f00e404 // movi v4.2d, #0
+	VMOV V4.B16, V5.B16
+	VMOV V4.B16, V6.B16
+	VMOV V4.B16, V7.B16
+	WORD $0x6f00e408 // movi v8.2d, #0
+	VMOV V8.B16, V9.B16
+	VMOV V8.B16, V10.B16
+	VMOV V8.B16, V11.B16
+	WORD $0x6f00e40c // movi v12.2d, #0
+	VMOV V12.B16, V13.B16
+	VMOV V12.B16, V14.B16
+	VMOV V12.B16, V15.B16
+	MOVD b+32(FP), R7
+	MOVD bStride+40(FP), R8
+	LSL $2, R8
+	MOVD R7, R7
+	MOVD blocks+8(FP), R8
+	CMP $1, R8
+	BLT rows_0_blocks_done
+rows_0_blocks:
+	MOVD $0(R1), R16
+	PRFM (R16), PLDL2KEEP
+	ADD $64, R1
+	FLDPQ 0(R7), (F16, F17)
+	FLDPQ 32(R7), (F18, F19)
+	FMOVS 0(R0), F20
+	WORD $0x4f94e200 // sdot v0.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e221 // sdot v1.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e242 // sdot v2.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e263 // sdot v3.4s, v19.16b, v20.4b[0]
+	FMOVS 4(R0), F20
+	WORD $0x4f94e204 // sdot v4.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e225 // sdot v5.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e246 // sdot v6.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e267 // sdot v7.4s, v19.16b, v20.4b[0]
+	FMOVS 8(R0), F20
+	WORD $0x4f94e208 // sdot v8.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e229 // sdot v9.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e24a // sdot v10.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e26b // sdot v11.4s, v19.16b, v20.4b[0]
+	FMOVS 12(R0), F20
+	WORD $0x4f94e20c // sdot v12.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e22d // sdot v13.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e24e // sdot v14.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e26f // sdot v15.4s, v19.16b, v20.4b[0]
+	FLDPQ 64(R7), (F16, F17)
+	FLDPQ 96(R7), (F18, F19)
+	FMOVS 16(R0), F20
+	WORD $0x4f94e200 // sdot v0.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e221 // sdot v1.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e242 // sdot v2.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e263 // sdot v3.4s, v19.16b, v20.4b[0]
+	FMOVS 20(R0), F20
+	WORD $0x4f94e204 // sdot v4.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e225 // sdot v5.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e246 // sdot v6.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e267 // sdot v7.4s, v19.16b, v20.4b[0]
+	FMOVS 24(R0), F20
+	WORD $0x4f94e208 // sdot v8.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e229 // sdot v9.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e24a // sdot v10.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e26b // sdot v11.4s, v19.16b, v20.4b[0]
+	FMOVS 28(R0), F20
+	WORD $0x4f94e20c // sdot v12.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e22d // sdot v13.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e24e // sdot v14.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e26f // sdot v15.4s, v19.16b, v20.4b[0]
+	FLDPQ 128(R7), (F16, F17)
+	FLDPQ 160(R7), (F18, F19)
+	FMOVS 32(R0), F20
+	WORD $0x4f94e200 // sdot v0.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e221 // sdot v1.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e242 // sdot v2.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e263 // sdot v3.4s, v19.16b, v20.4b[0]
+	FMOVS 36(R0), F20
+	WORD $0x4f94e204 // sdot v4.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e225 // sdot v5.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e246 // sdot v6.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e267 // sdot v7.4s, v19.16b, v20.4b[0]
+	FMOVS 40(R0), F20
+	WORD $0x4f94e208 // sdot v8.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e229 // sdot v9.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e24a // sdot v10.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e26b // sdot v11.4s, v19.16b, v20.4b[0]
+	FMOVS 44(R0), F20
+	WORD $0x4f94e20c // sdot v12.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e22d // sdot v13.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e24e // sdot v14.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e26f // sdot v15.4s, v19.16b, v20.4b[0]
+	FLDPQ 192(R7), (F16, F17)
+	FLDPQ 224(R7), (F18, F19)
+	FMOVS 48(R0), F20
+	WORD $0x4f94e200 // sdot v0.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e221 // sdot v1.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e242 // sdot v2.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e263 // sdot v3.4s, v19.16b, v20.4b[0]
+	FMOVS 52(R0), F20
+	WORD $0x4f94e204 // sdot v4.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e225 // sdot v5.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e246 // sdot v6.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e267 // sdot v7.4s, v19.16b, v20.4b[0]
+	FMOVS 56(R0), F20
+	WORD $0x4f94e208 // sdot v8.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e229 // sdot v9.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e24a // sdot v10.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e26b // sdot v11.4s, v19.16b, v20.4b[0]
+	FMOVS 60(R0), F20
+	WORD $0x4f94e20c // sdot v12.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e22d // sdot v13.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e24e // sdot v14.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e26f // sdot v15.4s, v19.16b, v20.4b[0]
+	FLDPQ 256(R7), (F16, F17)
+	FLDPQ 288(R7), (F18, F19)
+	FMOVS 64(R0), F20
+	WORD $0x4f94e200 // sdot v0.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e221 // sdot v1.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e242 // sdot v2.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e263 // sdot v3.4s, v19.16b, v20.4b[0]
+	FMOVS 68(R0), F20
+	WORD $0x4f94e204 // sdot v4.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e225 // sdot v5.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e246 // sdot v6.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e267 // sdot v7.4s, v19.16b, v20.4b[0]
+	FMOVS 72(R0), F20
+	WORD $0x4f94e208 // sdot v8.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e229 // sdot v9.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e24a // sdot v10.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e26b // sdot v11.4s, v19.16b, v20.4b[0]
+	FMOVS 76(R0), F20
+	WORD $0x4f94e20c // sdot v12.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e22d // sdot v13.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e24e // sdot v14.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e26f // sdot v15.4s, v19.16b, v20.4b[0]
+	FLDPQ 320(R7), (F16, F17)
+	FLDPQ 352(R7), (F18, F19)
+	FMOVS 80(R0), F20
+	WORD $0x4f94e200 // sdot v0.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e221 // sdot v1.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e242 // sdot v2.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e263 // sdot v3.4s, v19.16b, v20.4b[0]
+	FMOVS 84(R0), F20
+	WORD $0x4f94e204 // sdot v4.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e225 // sdot v5.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e246 // sdot v6.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e267 // sdot v7.4s, v19.16b, v20.4b[0]
+	FMOVS 88(R0), F20
+	WORD $0x4f94e208 // sdot v8.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e229 // sdot v9.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e24a // sdot v10.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e26b // sdot v11.4s, v19.16b, v20.4b[0]
+	FMOVS 92(R0), F20
+	WORD $0x4f94e20c // sdot v12.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e22d // sdot v13.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e24e // sdot v14.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e26f // sdot v15.4s, v19.16b, v20.4b[0]
+	FLDPQ 384(R7), (F16, F17)
+	FLDPQ 416(R7), (F18, F19)
+	FMOVS 96(R0), F20
+	WORD $0x4f94e200 // sdot v0.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e221 // sdot v1.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e242 // sdot v2.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e263 // sdot v3.4s, v19.16b, v20.4b[0]
+	FMOVS 100(R0), F20
+	WORD $0x4f94e204 // sdot v4.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e225 // sdot v5.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e246 // sdot v6.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e267 // sdot v7.4s, v19.16b, v20.4b[0]
+	FMOVS 104(R0), F20
+	WORD $0x4f94e208 // sdot v8.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e229 // sdot v9.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e24a // sdot v10.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e26b // sdot v11.4s, v19.16b, v20.4b[0]
+	FMOVS 108(R0), F20
+	WORD $0x4f94e20c // sdot v12.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e22d // sdot v13.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e24e // sdot v14.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e26f // sdot v15.4s, v19.16b, v20.4b[0]
+	FLDPQ 448(R7), (F16, F17)
+	FLDPQ 480(R7), (F18, F19)
+	FMOVS 112(R0), F20
+	WORD $0x4f94e200 // sdot v0.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e221 // sdot v1.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e242 // sdot v2.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e263 // sdot v3.4s, v19.16b, v20.4b[0]
+	FMOVS 116(R0), F20
+	WORD $0x4f94e204 // sdot v4.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e225 // sdot v5.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e246 // sdot v6.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e267 // sdot v7.4s, v19.16b, v20.4b[0]
+	FMOVS 120(R0), F20
+	WORD $0x4f94e208 // sdot v8.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e229 // sdot v9.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e24a // sdot v10.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e26b // sdot v11.4s, v19.16b, v20.4b[0]
+	FMOVS 124(R0), F20
+	WORD $0x4f94e20c // sdot v12.4s, v16.16b, v20.4b[0]
+	WORD $0x4f94e22d // sdot v13.4s, v17.16b, v20.4b[0]
+	WORD $0x4f94e24e // sdot v14.4s, v18.16b, v20.4b[0]
+	WORD $0x4f94e26f // sdot v15.4s, v19.16b, v20.4b[0]
+	ADD $160, R0
+	ADD $704, R7
+	SUB $1, R8
+	CMP $1, R8
+	BGE rows_0_blocks
+rows_0_blocks_done:
+	WORD $0x4e21d800 // scvtf v0.4s, v0.4s
+	WORD $0x4e21d821 // scvtf v1.4s, v1.4s
+	WORD $0x4e21d842 // scvtf v2.4s, v2.4s
+	WORD $0x4e21d863 // scvtf v3.4s, v3.4s
+	WORD $0x4e21d884 // scvtf v4.4s, v4.4s
+	WORD $0x4e21d8a5 // scvtf v5.4s, v5.4s
+	WORD $0x4e21d8c6 // scvtf v6.4s, v6.4s
+	WORD $0x4e21d8e7 // scvtf v7.4s, v7.4s
+	WORD $0x4e21d908 // scvtf v8.4s, v8.4s
+	WORD $0x4e21d929 // scvtf v9.4s, v9.4s
+	WORD $0x4e21d94a // scvtf v10.4s, v10.4s
+	WORD $0x4e21d96b // scvtf v11.4s, v11.4s
+	WORD $0x4e21d98c // scvtf v12.4s, v12.4s
+	WORD $0x4e21d9ad // scvtf v13.4s, v13.4s
+	WORD $0x4e21d9ce // scvtf v14.4s, v14.4s
+	WORD $0x4e21d9ef // scvtf v15.4s, v15.4s
+	FLDPQ 0(R7), (F16, F17)
+	FLDPQ 32(R7), (F18, F19)
+	WORD $0x6e20de00 // fmul v0.4s, v16.4s, v0.4s
+	WORD $0x6e21de21 // fmul v1.4s, v17.4s, v1.4s
+	WORD $0x6e22de42 // fmul v2.4s, v18.4s, v2.4s
+	WORD $0x6e23de63 // fmul v3.4s, v19.4s, v3.4s
+	FLDPQ 0(R7), (F16, F17)
+	FLDPQ 32(R7), (F18, F19)
+	WORD $0x6e24de04 // fmul v4.4s, v16.4s, v4.4s
+	WORD $0x6e25de25 // fmul v5.4s, v17.4s, v5.4s
+	WORD $0x6e26de46 // fmul v6.4s, v18.4s, v6.4s
+	WORD $0x6e27de67 // fmul v7.4s, v19.4s, v7.4s
+	FLDPQ 0(R7), (F16, F17)
+	FLDPQ 32(R7), (F18, F19)
+	WORD $0x6e28de08 // fmul v8.4s, v16.4s, v8.4s
+	WORD $0x6e29de29 // fmul v9.4s, v17.4s, v9.4s
+	WORD $0x6e2ade4a // fmul v10.4s, v18.4s, v10.4s
+	WORD $0x6e2bde6b // fmul v11.4s, v19.4s, v11.4s
+	FLDPQ 0(R7), (F16, F17)
+	FLDPQ 32(R7), (F18, F19)
+	WORD $0x6e2cde0c // fmul v12.4s, v16.4s, v12.4s
+	WORD $0x6e2dde2d // fmul v13.4s, v17.4s, v13.4s
+	WORD $0x6e2ede4e // fmul v14.4s, v18.4s, v14.4s
+	WORD $0x6e2fde6f // fmul v15.4s, v19.4s, v15.4s
+	MOVBU add+72(FP), R16
+	CMPW $0, R16
+	BEQ rows_0_bias
+	FLDPQ 0(R6), (F16, F17)
+	FLDPQ 32(R6), (F18, F19)
+	FMOVS 0(R2), F20
+	WORD $0x4f941010 // fmla v16.4s, v0.4s, v20.s[0]
+	WORD $0x4f941031 // fmla v17.4s, v1.4s, v20.s[0]
+	WORD $0x4f941052 // fmla v18.4s, v2.4s, v20.s[0]
+	WORD $0x4f941073 // fmla v19.4s, v3.4s, v20.s[0]
+	FSTPQ (F16, F17), 0(R6)
+	FSTPQ (F18, F19), 32(R6)
+	FLDPQ 64(R6), (F0, F1)
+	FLDPQ 96(R6), (F2, F3)
+	FMOVS 4(R2), F16
+	WORD $0x4f901080 // fmla v0.4s, v4.4s, v16.s[0]
+	WORD $0x4f9010a1 // fmla v1.4s, v5.4s, v16.s[0]
+	WORD $0x4f9010c2 // fmla v2.4s, v6.4s, v16.s[0]
+	WORD $0x4f9010e3 // fmla v3.4s, v7.4s, v16.s[0]
+	FSTPQ (F0, F1), 64(R6)
+	FSTPQ (F2, F3), 96(R6)
+	FLDPQ 128(R6), (F0, F1)
+	FLDPQ 160(R6), (F2, F3)
+	FMOVS 8(R2), F4
+	WORD $0x4f841100 // fmla v0.4s, v8.4s, v4.s[0]
+	WORD $0x4f841121 // fmla v1.4s, v9.4s, v4.s[0]
+	WORD $0x4f841142 // fmla v2.4s, v10.4s, v4.s[0]
+	WORD $0x4f841163 // fmla v3.4s, v11.4s, v4.s[0]
+	FSTPQ (F0, F1), 128(R6)
+	FSTPQ (F2, F3), 160(R6)
+	FLDPQ 192(R6), (F0, F1)
+	FLDPQ 224(R6), (F2, F3)
+	FMOVS 12(R2), F4
+	WORD $0x4f841180 // fmla v0.4s, v12.4s, v4.s[0]
+	WORD $0x4f8411a1 // fmla v1.4s, v13.4s, v4.s[0]
+	WORD $0x4f8411c2 // fmla v2.4s, v14.4s, v4.s[0]
+	WORD $0x4f8411e3 // fmla v3.4s, v15.4s, v4.s[0]
+	FSTPQ (F0, F1), 192(R6)
+	FSTPQ (F2, F3), 224(R6)
+	B rows_0_finished
+rows_0_bias:
+	FMOVS 0(R3), F16
+	WORD $0x4e040610 // dup v16.4s, v16.s[0]
+	VMOV V16.B16, V17.B16
+	FMOVS 0(R3), F18
+	WORD $0x4e040652 // dup v18.4s, v18.s[0]
+	VMOV V18.B16, V19.B16
+	FMOVS 0(R2), F20
+	WORD $0x4f941010 // fmla v16.4s, v0.4s, v20.s[0]
+	WORD $0x4f941031 // fmla v17.4s, v1.4s, v20.s[0]
+	WORD $0x4f941052 // fmla v18.4s, v2.4s, v20.s[0]
+	WORD $0x4f941073 // fmla v19.4s, v3.4s, v20.s[0]
+	FSTPQ (F16, F17), 0(R6)
+	FSTPQ (F18, F19), 32(R6)
+	FMOVS 4(R3), F0
+	WORD $0x4e040400 // dup v0.4s, v0.s[0]
+	VMOV V0.B16, V1.B16
+	FMOVS 4(R3), F2
+	WORD $0x4e040442 // dup v2.4s, v2.s[0]
+	VMOV V2.B16, V3.B16
+	FMOVS 4(R2), F16
+	WORD $0x4f901080 // fmla v0.4s, v4.4s, v16.s[0]
+	WORD $0x4f9010a1 // fmla v1.4s, v5.4s, v16.s[0]
+	WORD $0x4f9010c2 // fmla v2.4s, v6.4s, v16.s[0]
+	WORD $0x4f9010e3 // fmla v3.4s, v7.4s, v16.s[0]
+	FSTPQ (F0, F1), 64(R6)
+	FSTPQ (F2, F3), 96(R6)
+	FMOVS 8(R3), F0
+	WORD $0x4e040400 // dup v0.4s, v0.s[0]
+	VMOV V0.B16, V1.B16
+	FMOVS 8(R3), F2
+	WORD $0x4e040442 // dup v2.4s, v2.s[0]
+	VMOV V2.B16, V3.B16
+	FMOVS 8(R2), F4
+	WORD $0x4f841100 // fmla v0.4s, v8.4s, v4.s[0]
+	WORD $0x4f841121 // fmla v1.4s, v9.4s, v4.s[0]
+	WORD $0x4f841142 // fmla v2.4s, v10.4s, v4.s[0]
+	WORD $0x4f841163 // fmla v3.4s, v11.4s, v4.s[0]
+	FSTPQ (F0, F1), 128(R6)
+	FSTPQ (F2, F3), 160(R6)
+	FMOVS 12(R3), F0
+	WORD $0x4e040400 // dup v0.4s, v0.s[0]
+	VMOV V0.B16, V1.B16
+	FMOVS 12(R3), F2
+	WORD $0x4e040442 // dup v2.4s, v2.s[0]
+	VMOV V2.B16, V3.B16
+	FMOVS 12(R2), F4
+	WORD $0x4f841180 // fmla v0.4s, v12.4s, v4.s[0]
+	WORD $0x4f8411a1 // fmla v1.4s, v13.4s, v4.s[0]
+	WORD $0x4f8411c2 // fmla v2.4s, v14.4s, v4.s[0]
+	WORD $0x4f8411e3 // fmla v3.4s, v15.4s, v4.s[0]
+	FSTPQ (F0, F1), 192(R6)
+	FSTPQ (F2, F3), 224(R6)
+rows_0_finished:
+	ADD $256, R6
+	ADD $16, R2
+	ADD $16, R3
+	MOVD rows+0(FP), R16
+	SUB $4, R16
+	MOVD R16, rows+0(FP)
+	MOVD rows+0(FP), R16
+	CMP $4, R16
+	BGE rows
+rows_done:
+	RET
+
 TEXT ·multiply1AVX512(SB), NOSPLIT, $0-88
 	UNDEF
 
@@ -7877,10 +7663,16 @@ TEXT ·spreadLinesAVX512(SB), NOSPLIT, $0-56
 TEXT ·hadamardAVX512(SB), NOSPLIT, $0-96
 	UNDEF
 
-TEXT ·roundInputsAVX512(SB), NOSPLIT, $0-48
+TEXT ·mixGroupsAVX512(SB), NOSPLIT, $0-48
 	UNDEF
 
-TEXT ·roundWeightsAVX512(SB), NOSPLIT, $0-48
+TEXT ·measureInputsAVX512(SB), NOSPLIT, $0-48
+	UNDEF
+
+TEXT ·measureWeightsAVX512(SB), NOSPLIT, $0-48
+	UNDEF
+
+TEXT ·roundBlockAVX512(SB), NOSPLIT, $0-72
 	UNDEF
 
 TEXT ·multiplyInt8x1AVX512(SB), NOSPLIT, $0-88
@@ -7889,16 +7681,25 @@ TEXT ·multiplyInt8x1AVX512(SB), NOSPLIT, $0-88
 TEXT ·multiplyInt8x1VNNIAVX512(SB), NOSPLIT, $0-88
 	UNDEF
 
+TEXT ·multiplyCoarse1VNNIAVX512(SB), NOSPLIT, $0-88
+	UNDEF
+
 TEXT ·multiplyInt8x2AVX512(SB), NOSPLIT, $0-88
 	UNDEF
 
 TEXT ·multiplyInt8x2VNNIAVX512(SB), NOSPLIT, $0-88
 	UNDEF
 
+TEXT ·multiplyCoarse2VNNIAVX512(SB), NOSPLIT, $0-88
+	UNDEF
+
 TEXT ·multiplyInt8x3AVX512(SB), NOSPLIT, $0-88
 	UNDEF
 
 TEXT ·multiplyInt8x3VNNIAVX512(SB), NOSPLIT, $0-88
+	UNDEF
+
+TEXT ·multiplyCoarse3VNNIAVX512(SB), NOSPLIT, $0-88
 	UNDEF
 
 // func toStripSIMD(strip []float32, x []float32, stride int, channels int)
@@ -8205,7 +8006,7 @@ rows:
 	MOVD bStride+40(FP), R9
 	LSL $2, R9
 	MOVD R8, R8
-	MOVD $constant4<>(SB), R19
+	MOVD $constant5<>(SB), R19
 	FMOVS 0(R19), F0
 	WORD $0x4e040400 // dup v0.4s, v0.s[0]
 	MOVD blocks+8(FP), R9
@@ -8403,6 +8204,46 @@ rows_0_blocks:
 	CMP $1, R9
 	BGE rows_0_blocks
 rows_0_blocks_done:
+	FLDPQ 0(R8), (F0, F1)
+	FLDPQ 32(R8), (F2, F3)
+	FLDPQ 0(R7), (F4, F5)
+	WORD $0x6e24dc00 // fmul v0.4s, v0.4s, v4.4s
+	WORD $0x6e25dc21 // fmul v1.4s, v1.4s, v5.4s
+	FLDPQ 32(R7), (F4, F5)
+	WORD $0x6e24dc42 // fmul v2.4s, v2.4s, v4.4s
+	WORD $0x6e25dc63 // fmul v3.4s, v3.4s, v5.4s
+	FSTPQ (F0, F1), 0(R7)
+	FSTPQ (F2, F3), 32(R7)
+	FLDPQ 0(R8), (F0, F1)
+	FLDPQ 32(R8), (F2, F3)
+	FLDPQ 64(R7), (F4, F5)
+	WORD $0x6e24dc00 // fmul v0.4s, v0.4s, v4.4s
+	WORD $0x6e25dc21 // fmul v1.4s, v1.4s, v5.4s
+	FLDPQ 96(R7), (F4, F5)
+	WORD $0x6e24dc42 // fmul v2.4s, v2.4s, v4.4s
+	WORD $0x6e25dc63 // fmul v3.4s, v3.4s, v5.4s
+	FSTPQ (F0, F1), 64(R7)
+	FSTPQ (F2, F3), 96(R7)
+	FLDPQ 0(R8), (F0, F1)
+	FLDPQ 32(R8), (F2, F3)
+	FLDPQ 128(R7), (F4, F5)
+	WORD $0x6e24dc00 // fmul v0.4s, v0.4s, v4.4s
+	WORD $0x6e25dc21 // fmul v1.4s, v1.4s, v5.4s
+	FLDPQ 160(R7), (F4, F5)
+	WORD $0x6e24dc42 // fmul v2.4s, v2.4s, v4.4s
+	WORD $0x6e25dc63 // fmul v3.4s, v3.4s, v5.4s
+	FSTPQ (F0, F1), 128(R7)
+	FSTPQ (F2, F3), 160(R7)
+	FLDPQ 0(R8), (F0, F1)
+	FLDPQ 32(R8), (F2, F3)
+	FLDPQ 192(R7), (F4, F5)
+	WORD $0x6e24dc00 // fmul v0.4s, v0.4s, v4.4s
+	WORD $0x6e25dc21 // fmul v1.4s, v1.4s, v5.4s
+	FLDPQ 224(R7), (F4, F5)
+	WORD $0x6e24dc42 // fmul v2.4s, v2.4s, v4.4s
+	WORD $0x6e25dc63 // fmul v3.4s, v3.4s, v5.4s
+	FSTPQ (F0, F1), 192(R7)
+	FSTPQ (F2, F3), 224(R7)
 	MOVBU add+72(FP), R16
 	CMPW $0, R16
 	BEQ rows_0_bias

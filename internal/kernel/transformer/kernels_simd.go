@@ -44,15 +44,25 @@ func spreadLinesSIMD(y []float32, x []float32, stride int)
 //go:noescape
 func hadamardSIMD(y []float32, x []float32, factors []float32, offsets []float32)
 
-// roundInputsSIMD rounds 32 lines to a block, so that no two neighbours add up to more than 128 and each half has a norm of at most 138 + 2.
+// mixGroupsSIMD replaces 64 lines of x and of y by their sum and their difference, over the root of 2.
 //
 //go:noescape
-func roundInputsSIMD(block []float32, x []float32)
+func mixGroupsSIMD(x []float32, y []float32)
 
-// roundWeightsSIMD rounds 32 lines to a block, so that none is beyond 127 and each half has a norm of at most 232 + 2.
+// measureInputsSIMD raises a line to the squares of the least steps with which, of 32 lines, no two neighbours add up to more than 128 and each half has a norm of at most 138 + 2.
 //
 //go:noescape
-func roundWeightsSIMD(block []float32, x []float32)
+func measureInputsSIMD(squares []float32, x []float32)
+
+// measureWeightsSIMD raises a line to the squares of the least steps with which, of 32 lines, none is beyond 127 and each half has a norm of at most 232 + 2.
+//
+//go:noescape
+func measureWeightsSIMD(squares []float32, x []float32)
+
+// roundBlockSIMD rounds 32 lines to a block, given the squares of their steps.
+//
+//go:noescape
+func roundBlockSIMD(block []float32, x []float32, squares []float32)
 
 // multiplyInt8x1SIMD is multiply1SIMD for quantized blocks of 16 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block of four rows.
 //
@@ -63,6 +73,11 @@ func multiplyInt8x1SIMD(rows int, blocks int, a *uint32, scales *float32, b *flo
 //
 //go:noescape
 func multiplyInt8x1VNNISIMD(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
+
+// multiplyCoarse1VNNISIMD is multiply1SIMD for quantized blocks of 16 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block of four rows.
+//
+//go:noescape
+func multiplyCoarse1VNNISIMD(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
 
 // multiply1AVX512 is multiplyGeneric for 16 tokens. Meanwhile it fetches half as many rows, from ahead on, to the second cache.
 //
@@ -119,15 +134,25 @@ func spreadLinesAVX512(y []float32, x []float32, stride int)
 //go:noescape
 func hadamardAVX512(y []float32, x []float32, factors []float32, offsets []float32)
 
-// roundInputsAVX512 rounds 32 lines to a block, so that no two neighbours add up to more than 128 and each half has a norm of at most 138 + 2.
+// mixGroupsAVX512 replaces 64 lines of x and of y by their sum and their difference, over the root of 2.
 //
 //go:noescape
-func roundInputsAVX512(block []float32, x []float32)
+func mixGroupsAVX512(x []float32, y []float32)
 
-// roundWeightsAVX512 rounds 32 lines to a block, so that none is beyond 127 and each half has a norm of at most 232 + 2.
+// measureInputsAVX512 raises a line to the squares of the least steps with which, of 32 lines, no two neighbours add up to more than 128 and each half has a norm of at most 138 + 2.
 //
 //go:noescape
-func roundWeightsAVX512(block []float32, x []float32)
+func measureInputsAVX512(squares []float32, x []float32)
+
+// measureWeightsAVX512 raises a line to the squares of the least steps with which, of 32 lines, none is beyond 127 and each half has a norm of at most 232 + 2.
+//
+//go:noescape
+func measureWeightsAVX512(squares []float32, x []float32)
+
+// roundBlockAVX512 rounds 32 lines to a block, given the squares of their steps.
+//
+//go:noescape
+func roundBlockAVX512(block []float32, x []float32, squares []float32)
 
 // multiplyInt8x1AVX512 is multiply1AVX512 for quantized blocks of 16 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block of four rows.
 //
@@ -139,6 +164,11 @@ func multiplyInt8x1AVX512(rows int, blocks int, a *uint32, scales *float32, b *f
 //go:noescape
 func multiplyInt8x1VNNIAVX512(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
 
+// multiplyCoarse1VNNIAVX512 is multiply1AVX512 for quantized blocks of 16 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block of four rows.
+//
+//go:noescape
+func multiplyCoarse1VNNIAVX512(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
+
 // multiplyInt8x2AVX512 is multiply1AVX512 for quantized blocks of 32 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block of four rows.
 //
 //go:noescape
@@ -149,6 +179,11 @@ func multiplyInt8x2AVX512(rows int, blocks int, a *uint32, scales *float32, b *f
 //go:noescape
 func multiplyInt8x2VNNIAVX512(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
 
+// multiplyCoarse2VNNIAVX512 is multiply1AVX512 for quantized blocks of 32 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block of four rows.
+//
+//go:noescape
+func multiplyCoarse2VNNIAVX512(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
+
 // multiplyInt8x3AVX512 is multiply1AVX512 for quantized blocks of 48 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block of four rows.
 //
 //go:noescape
@@ -158,6 +193,11 @@ func multiplyInt8x3AVX512(rows int, blocks int, a *uint32, scales *float32, b *f
 //
 //go:noescape
 func multiplyInt8x3VNNIAVX512(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
+
+// multiplyCoarse3VNNIAVX512 is multiply1AVX512 for quantized blocks of 48 tokens; rows is a multiple of 4. It fetches a line from ahead on for each block of four rows.
+//
+//go:noescape
+func multiplyCoarse3VNNIAVX512(rows int, blocks int, a *uint32, scales *float32, b *float32, bStride int, c *float32, cStride int, bias *float32, add bool, ahead *uint32)
 
 // toStripSIMD is toStripGeneric for 8 tokens and a multiple of 4 channels.
 //

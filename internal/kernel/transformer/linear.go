@@ -59,10 +59,10 @@ type reader struct {
 }
 
 // quantize converts the layers that read an input to int8, and returns the input's quantizer.
-func (in input) quantize(readers ...reader) *quantizer {
+func (in input) quantize(p Precision, readers ...reader) *quantizer {
 	channels := len(in.scale)
 	newQuantizer := func() *quantizer {
-		return &quantizer{make([]float32, padded(channels)), make([]float32, padded(channels))}
+		return &quantizer{make([]float32, padded(channels)), make([]float32, padded(channels)), p == CoarseInt8 && in.band <= mostCoarse}
 	}
 	ofInputs, ofWeights, centre := newQuantizer(), newQuantizer(), make([]float32, channels)
 	for c, f := range in.balance(readers) {

@@ -15,8 +15,8 @@ type MLPLayer struct {
 // hiddenBand is how many hidden channels are computed, activated and summed at a time, so that they stay in the L2 cache.
 const hiddenBand = 6 * mixed
 
-// Prepare returns the layer, which refers to the weights. If quantized, its products are in int8 where the kernels have that.
-func (m MLP) Prepare(quantized bool) *MLPLayer {
+// Prepare returns the layer, which refers to the weights.
+func (m MLP) Prepare(p Precision) *MLPLayer {
 	width, hidden := m.Up.In, m.Up.Out
 	m.Norm.check(width)
 	m.Up.check("Up", width, hidden)
@@ -25,16 +25,16 @@ func (m MLP) Prepare(quantized bool) *MLPLayer {
 		m.Gate.check("Gate", width, hidden)
 	}
 	l := &MLPLayer{norm: m.Norm, up: linear{Linear: m.Up}, gate: linear{Linear: m.Gate}, down: linear{Linear: m.Down}, act: m.Act, gain: gainOf(m.Gain, width)}
-	if !quantized || !quantizes() {
+	if p == Float32 || !quantizes() {
 		return l
 	}
 	q := *l
 	q.exact, q.float = m.Exact, l
-	q.quantize()
+	q.quantize(p)
 	return &q
 }
 
-func (l *MLPLayer) quantize() {
+func (l *MLPLayer) quantize(p Precision) {
 	readers := []reader{{&l.up, 1, ones(l.up.Out)}}
 	hidden := plainInput(l.down.In)
 	hidden.band = hiddenBand
@@ -43,7 +43,7 @@ func (l *MLPLayer) quantize() {
 	} else {
 		hidden.mean = -0.05 // most units are off, and so a little below zero
 	}
-	l.ofInput, l.ofHidden = l.norm.fold().quantize(readers...), hidden.quantize(reader{&l.down, 1, l.gain})
+	l.ofInput, l.ofHidden = l.norm.fold().quantize(p, readers...), hidden.quantize(p, reader{&l.down, 1, l.gain})
 }
 
 // Forward computes y from x, both [rows, width]. y may be x. The rows belong to no image, so none is exact.

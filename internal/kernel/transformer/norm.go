@@ -48,7 +48,7 @@ func (n Norm) read(x []float32, count int, q *quantizer, s *scratch) strips {
 	m, blocks := newStrips(&s.hidden, 1, width), newBlocks(&s.input, count, width)
 	for i := range count {
 		n.load(m, x[i*lanes*width:])
-		q.round(blocks.some(i, 1), m, 0, roundInputs, s)
+		q.roundInputs(blocks.some(i, 1), m, 0, s)
 	}
 	return blocks
 }

@@ -26,6 +26,16 @@ const (
 	SiLU                        // x sigmoid(x)
 )
 
+// Precision is the numbers that a layer multiplies. Where the kernels have no integers, all are Float32.
+type Precision uint8
+
+// The precisions; int8.go has their methods.
+const (
+	Float32    Precision = iota
+	Int8                 // The products with weights are in int8.
+	CoarseInt8           // They have fewer scales, and attention's scores are in int8 too.
+)
+
 // Attention is y = x + Gain * Out(attention(Query, Key, Value of Norm(x))), with scores scaled by 1/sqrt(head width).
 type Attention struct {
 	Norm                   Norm

@@ -114,11 +114,11 @@ func threads(t *testing.T) *transformer.Workspace {
 	return &transformer.Workspace{Threads: ws}
 }
 
-// precisions runs f in float32 and quantized, with the error that each may have.
-func precisions(t *testing.T, name string, f func(t *testing.T, quantized bool, tolerance float64) []float32) {
-	for quantized, tolerance := range map[bool]float64{false: 5e-6, true: 0.04} {
-		t.Run(fmt.Sprintf("%s/quantized=%t", name, quantized), func(t *testing.T) {
-			eachKernel(t, func(t *testing.T) []float32 { return f(t, quantized, tolerance) })
+// precisions runs f in every precision, with the error that each may have.
+func precisions(t *testing.T, name string, f func(t *testing.T, p transformer.Precision, tolerance float64) []float32) {
+	for p, tolerance := range map[transformer.Precision]float64{transformer.Float32: 5e-6, transformer.Int8: 0.04, transformer.CoarseInt8: 0.06} {
+		t.Run(fmt.Sprintf("%s/precision=%d", name, p), func(t *testing.T) {
+			eachKernel(t, func(t *testing.T) []float32 { return f(t, p, tolerance) })
 		})
 	}
 }
@@ -139,8 +139,8 @@ func TestMLP(t *testing.T) {
 		s := newSource(i)
 		m, x := s.mlp(c.width, c.hidden, c.act, c.gated), s.values(c.rows*c.width, 0.5, 1)
 		want := referenceMLP(m, x)
-		precisions(t, fmt.Sprint(c), func(t *testing.T, quantized bool, tolerance float64) []float32 {
-			layer, y := m.Prepare(quantized), make([]float32, len(x))
+		precisions(t, fmt.Sprint(c), func(t *testing.T, p transformer.Precision, tolerance float64) []float32 {
+			layer, y := m.Prepare(p), make([]float32, len(x))
 			layer.Forward(c.rows, x, y, &ws)
 			near(t, c.width, x, y, want, tolerance)
 
@@ -171,8 +171,8 @@ func TestAttention(t *testing.T) {
 		a, x := s.attention(c.width, c.heads, c.head), s.values(c.images*c.tokens*c.width, 0.5, 1)
 		a.Causal, a.Cos, a.Sin = c.causal, s.values(c.rotary*c.head, 0, 0.7), s.values(c.rotary*c.head, 0, 0.7)
 		want, image := referenceAttention(a, c.tokens, x), c.tokens*c.width
-		precisions(t, fmt.Sprint(c), func(t *testing.T, quantized bool, tolerance float64) []float32 {
-			layer, y := a.Prepare(quantized), make([]float32, len(x))
+		precisions(t, fmt.Sprint(c), func(t *testing.T, p transformer.Precision, tolerance float64) []float32 {
+			layer, y := a.Prepare(p), make([]float32, len(x))
 			layer.Forward(c.images, c.tokens, c.tokens, x, y, &ws)
 			near(t, c.width, x, y, want, tolerance)
 
@@ -202,13 +202,13 @@ func TestExactTokens(t *testing.T) {
 	wantAttention, wantMLP := referenceAttention(a, tokens, x), referenceMLP(m, x)
 	eachKernel(t, func(t *testing.T) []float32 {
 		var ws transformer.Workspace
-		both := func(quantized bool) []float32 {
+		both := func(p transformer.Precision) []float32 {
 			y := slices.Concat(x, x)
-			a.Prepare(quantized).Forward(images, tokens, tokens, y, y, &ws)
-			m.Prepare(quantized).ForwardImages(images, tokens, y[len(x):], y[len(x):], &ws)
+			a.Prepare(p).Forward(images, tokens, tokens, y, y, &ws)
+			m.Prepare(p).ForwardImages(images, tokens, y[len(x):], y[len(x):], &ws)
 			return y
 		}
-		got, float := both(true), both(false)
+		got, float := both(transformer.Int8), both(transformer.Float32)
 		near(t, width, x, got, wantAttention, 0.04)
 		near(t, width, x, got[len(x):], wantMLP, 0.04)
 		for at := 0; at < len(got); at += width {
@@ -220,11 +220,11 @@ func TestExactTokens(t *testing.T) {
 		for _, queries := range []int{1, exact + 1} {
 			size := queries * width
 			first := make([]float32, images*size)
-			a.Prepare(true).Forward(images, tokens, queries, x, first, &ws)
+			a.Prepare(transformer.Int8).Forward(images, tokens, queries, x, first, &ws)
 			for i := range images {
 				sameBits(t, fmt.Sprint("computing ", queries, " queries"), first[i*size:][:size], got[i*tokens*width:][:size])
 			}
-			m.Prepare(true).ForwardImages(1, queries, x, first, &ws)
+			m.Prepare(transformer.Int8).ForwardImages(1, queries, x, first, &ws)
 			sameBits(t, fmt.Sprint("an MLP of ", queries, " tokens"), first[:size], got[len(x):][:size])
 		}
 		return got
@@ -236,8 +236,8 @@ func TestWarmPassesDoNotAllocate(t *testing.T) {
 	s := newSource(0)
 	a, m, x := s.attention(width, 2, 8), s.mlp(width, 32, transformer.SiLU, true), s.values(images*tokens*width, 0, 1)
 	a.Exact, m.Exact = 1, 1
-	precisions(t, "block", func(t *testing.T, quantized bool, _ float64) []float32 {
-		attention, mlp, y := a.Prepare(quantized), m.Prepare(quantized), make([]float32, len(x))
+	precisions(t, "block", func(t *testing.T, p transformer.Precision, _ float64) []float32 {
+		attention, mlp, y := a.Prepare(p), m.Prepare(p), make([]float32, len(x))
 		ws := &transformer.Workspace{Threads: new(kernel.Workspace)}
 		n := testing.AllocsPerRun(20, func() {
 			attention.Forward(images, tokens, 3, x, y, ws)
@@ -255,11 +255,11 @@ func TestNaNStaysInItsImage(t *testing.T) {
 	const tokens, width = 9, 64
 	s := newSource(0)
 	a, m, x := s.attention(width, 2, 32), s.mlp(width, 64, transformer.GELU, false), s.values(3*tokens*width, 0, 1)
-	precisions(t, "block", func(t *testing.T, quantized bool, _ float64) []float32 {
+	precisions(t, "block", func(t *testing.T, p transformer.Precision, _ float64) []float32 {
 		block := func(y []float32) {
 			var ws transformer.Workspace
-			a.Prepare(quantized).Forward(3, tokens, tokens, y, y, &ws)
-			m.Prepare(quantized).Forward(3*tokens, y, y, &ws)
+			a.Prepare(p).Forward(3, tokens, tokens, y, y, &ws)
+			m.Prepare(p).Forward(3*tokens, y, y, &ws)
 		}
 		clean, spoiled := slices.Clone(x), slices.Clone(x)
 		spoiled[(tokens+4)*width] = float32(math.Inf(1))
@@ -287,7 +287,7 @@ func TestActivations(t *testing.T) {
 		eachKernel(t, func(t *testing.T) []float32 {
 			y := make([]float32, width)
 			m := transformer.MLP{Norm: transformer.Norm{Scale: make([]float32, width), Shift: at[:width], Epsilon: 1}, Up: identity, Down: identity, Act: act}
-			m.Prepare(false).Forward(1, y, y, new(transformer.Workspace))
+			m.Prepare(transformer.Float32).Forward(1, y, y, new(transformer.Workspace))
 			for i, got := range y {
 				x := float64(at[i])
 				if want := activated(act, x); !(math.Abs(float64(got)-want) <= 2e-7*max(1, math.Abs(x))) {
@@ -317,11 +317,11 @@ func TestWrongShapesPanic(t *testing.T) {
 	uneven, short := a, m
 	uneven.Heads, short.Down.Weight = 3, m.Down.Weight[1:]
 	for name, f := range map[string]func(){
-		"uneven heads":     func() { uneven.Prepare(false) },
-		"short weights":    func() { short.Prepare(false) },
-		"short x":          func() { m.Prepare(false).Forward(2, v[:15], v, ws) },
-		"short y":          func() { a.Prepare(false).Forward(1, 2, 2, v, v[:15], ws) },
-		"too many queries": func() { a.Prepare(false).Forward(1, 1, 2, v, v, ws) },
+		"uneven heads":     func() { uneven.Prepare(transformer.Float32) },
+		"short weights":    func() { short.Prepare(transformer.Float32) },
+		"short x":          func() { m.Prepare(transformer.Float32).Forward(2, v[:15], v, ws) },
+		"short y":          func() { a.Prepare(transformer.Float32).Forward(1, 2, 2, v, v[:15], ws) },
+		"too many queries": func() { a.Prepare(transformer.Float32).Forward(1, 1, 2, v, v, ws) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			defer func() {

@@ -30,6 +30,9 @@ type scratch struct {
 	queries, keys, values, scores []float32
 	blocks, mix                   []float32
 	inverses                      [floatStrips * lanes]float32
+	squares                       line // of the steps to which a block is rounded
+	keyWords                      []uint32
+	keyScales, keyBias            []float32
 	products                      kernel.Workspace // of the generic implementation
 }
 

@@ -39,6 +39,9 @@ type FreezeConfig struct {
 	// in int8 where transformer.QuantizingPays.
 	Quantized bool
 
+	// Coarse gives a Quantized transformer the precision transformer.CoarseInt8.
+	Coarse bool
+
 	// Int8 rounds all dense convolutions but the first to the nearest int8, which can change features by a quarter of their size. It is for jobs
 	// that began with it. Quantized takes precedence.
 	Int8 bool

@@ -46,7 +46,13 @@ var mlpActivations = map[graph.Activation]transformer.Activation{
 }
 
 func (f *Frozen) prepare(o graph.Op) (p prepared) {
-	s, quantized := o.Sub, o.Format != graph.Float32
+	s, precision := o.Sub, transformer.Int8
+	switch {
+	case o.Format == graph.Float32 || o.Type == graph.MLP && f.net.Values[o.Out].W == 1: // for one token it would gain nothing
+		precision = transformer.Float32
+	case f.config.Coarse:
+		precision = transformer.CoarseInt8
+	}
 	switch o.Type {
 	case graph.Tokens:
 		p.table = f.net.Embedding(o)
@@ -58,11 +64,11 @@ func (f *Frozen) prepare(o graph.Op) (p prepared) {
 			Gain: data(s.Gain), Heads: s.Heads, Causal: s.Causal, Exact: f.leadingTokens(),
 		}
 		a.Cos, a.Sin = s.Rotary.Angles(a.Query.Out / s.Heads)
-		p.attention = a.Prepare(quantized)
+		p.attention = a.Prepare(precision)
 	case graph.MLP:
 		m := transformer.MLP{Norm: norm(s), Up: linear(s.Up), Gate: linear(s.Gate), Down: linear(s.Down), Act: mlpActivations[o.Act], Gain: data(s.Gain)}
 		m.Exact = f.leadingTokens()
-		p.mlp = m.Prepare(quantized && f.net.Values[o.Out].W > 1) // for one token it would gain nothing
+		p.mlp = m.Prepare(precision)
 	}
 	return p
 }

@@ -125,8 +125,12 @@ func (c *contest) infer(ctx context.Context, m *model.Model, name, pattern strin
 	}
 	var all []*entrant
 	features := map[string][]float32{}
-	for _, e := range []*entrant{{name: "Pupil"}, {name: "Pupil, int8"}} {
-		inference, err := newInference(m, infer.FreezeConfig{Quantized: e.name != "Pupil"}, size)
+	ours := []*entrant{{name: "Pupil"}, {name: "Pupil, int8"}}
+	if m.Config.Transformer.Depth > 0 {
+		ours = append(ours, &entrant{name: "Pupil, coarse int8"})
+	}
+	for i, e := range ours {
+		inference, err := newInference(m, infer.FreezeConfig{Quantized: i > 0, Coarse: i > 1}, size)
 		if err != nil {
 			return err
 		}
@@ -156,10 +160,10 @@ func (c *contest) infer(ctx context.Context, m *model.Model, name, pattern strin
 	if err := c.takeTurns(ctx, all...); err != nil {
 		return err
 	}
-	header(fmt.Sprint(name, ", ", size), "ms", "images/s", "ratio", "ratio for Pupil's int8", "error")
+	header(fmt.Sprint(name, ", ", size), "ms", "images/s", "ratio", "ratio for Pupil's last int8", "error")
 	for _, e := range all {
 		fmt.Printf("| %s | %.1f | %.1f | %s | %s | %s |\n", e.name, 1e3*median(e.wall), float64(size.batch)/median(e.wall), ratio(e.wall, all[0].wall),
-			ratio(e.wall, all[1].wall), relativeError(features[e.name], features["transformers"], size.batch))
+			ratio(e.wall, all[len(ours)-1].wall), relativeError(features[e.name], features["transformers"], size.batch))
 	}
 	return nil
 }
