@@ -314,7 +314,8 @@ func networkFields() []Field {
 		},
 		{
 			Path: "student.widths", Type: TypeText, Default: `""`,
-			Meaning: "The channels that a [cut](networks.md#a-cut-student) has left to each convolution and linear layer, with spaces between them. 0 drops a residual branch.",
+			Meaning: "The channels that a [cut](networks.md#a-cut-student) has left to each convolution and linear layer, with spaces between them. " +
+				"0 drops a residual branch or a hidden layer. A student of `--shrink` or for a chip needs `freeze_norms`.",
 		},
 		{
 			Path: "student.outputs", Type: TypeInteger, Unit: "classes", Default: "0", Bounds: closed(0, 1<<20),

@@ -45,7 +45,8 @@ func newBrief(w Requirements) brief {
 	b.fineTuned = !w.untrained() && s.Deep && !w.Faces && !b.live && (w.Teacher != nil || s.Stock || s.Tuned || b.dense)
 	b.imported = s != nil && s.Architecture == arch.ONNX
 	b.repairs = w.Replaces || b.cutForChip()
-	b.steady = b.fineTuned || b.imported || b.repairs
+	wasCut := s != nil && s.Student && s.Widths != "" // Its norms may hold no real statistics.
+	b.steady = b.fineTuned || b.imported || b.repairs || wasCut
 	if b.dense {
 		b.forScenes()
 	} else {

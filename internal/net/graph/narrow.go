@@ -9,7 +9,8 @@ import (
 func (o Op) MixesChannels() bool { return o.Type == Conv || o.Type == Linear }
 
 // Narrowed returns an unbound graph with fewer channels. widths has those of its layers that mix them, in their order and as far as it reaches.
-// It never changes the logits. A width of 0 drops the residual branch that the layer is in, or a classifier's hidden layer. All tensors keep their names.
+// It never changes the logits. A width of 0 drops the residual branch that the layer is in, or a classifier's hidden layer.
+// All tensors keep their names.
 func (g *Graph) Narrowed(widths []int) (*Graph, error) {
 	const dropped = -1
 	b := &Builder{Graph: &Graph{Name: g.Name, Input: g.Input, Values: []Shape{g.Values[0]}, Outputs: map[Output]int{}}}

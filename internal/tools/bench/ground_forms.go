@@ -46,8 +46,10 @@ func (g *ground) measureForms(ctx context.Context, r runSituation, run string) (
 	files, _ := filepath.Glob(filepath.Join(test, "*", "*"))
 	classes, _ := filepath.Glob(filepath.Join(test, "*"))
 	forms, ways := map[string]form{}, map[string]answerer{}
-	if ways[inPyTorch], err = g.inOpenVINO(ctx, r.PyTorch.Size, len(classes), files[0]); err != nil {
-		return nil, err
+	for name, peer := range r.peers() {
+		if ways[name], err = g.inOpenVINO(ctx, peer.Size, len(classes), files[0]); err != nil {
+			return nil, err
+		}
 	}
 	for _, name := range slices.Backward(pupilForms) { // Writing a model also renews the run's own quick student.
 		var scored attempt
@@ -146,17 +148,47 @@ func (g *ground) inOpenVINO(ctx context.Context, size, classes int, sample strin
 	}, p.call("openvino", object{"model": filepath.Join(g.work, "float32.onnx"), "file": sample}, nil)
 }
 
-// withForms returns the defaults that have today's recipe and Forms. Each has the peer's score among them.
+// withForms returns the defaults that have today's recipe and Forms. Each has the peer's scores among them, which are 0 for a size that was only timed.
 func (all attempts) withForms() (found attempts) {
 	for _, row := range all.rows() {
 		for _, a := range row.by(byDefault).fresh().where(func(a attempt) bool { return a.Forms != nil }) {
-			peer := a.Forms[inPyTorch]
-			peer.Score, a.Forms = row.by(inPyTorch).score(), maps.Clone(a.Forms)
-			a.Forms[inPyTorch] = peer
+			a.Forms = maps.Clone(a.Forms)
+			for name, peer := range a.Forms {
+				if tried := row.by(name); len(tried) > 0 {
+					peer.Score = tried.score()
+					a.Forms[name] = peer
+				}
+			}
 			found = append(found, a)
 		}
 	}
 	return found
+}
+
+// peerSizes are the peer's ways, the quickest first.
+var peerSizes = []string{peerAt(128), peerAt(160), inPyTorch}
+
+// sizeTable sets each run from withForms beside the quickest peer that is as accurate, or else beside the largest.
+func (all attempts) sizeTable() string {
+	rows := [][]string{{"set", "PyTorch at 128 pixels", "at 160", "at 224", "`RUN`", "times as fast as the peer in bold"}}
+	var logs []float64
+	for _, a := range all {
+		own, row := a.Forms[runForm], []string{a.Name}
+		chosen := slices.IndexFunc(peerSizes, func(name string) bool { return a.Forms[name].Score >= own.Score || name == inPyTorch })
+		for _, name := range append(slices.Clip(peerSizes), runForm) {
+			f, cell := a.Forms[name], ""
+			if f.Score > 0 {
+				cell = fmt.Sprintf("%.1f in %.1f ms", f.Score, f.MS)
+			}
+			if name == peerSizes[chosen] {
+				cell = "**" + cell + "**"
+			}
+			row = append(row, cell)
+		}
+		ratio := a.Forms[peerSizes[chosen]].MS / own.MS
+		rows, logs = append(rows, append(row, fmt.Sprintf("%.2f", ratio))), append(logs, math.Log(ratio))
+	}
+	return table(append(rows, []string{"**mean**", "", "", "", "", fmt.Sprintf("%.2f", math.Exp(mean(logs)))}))
 }
 
 // meanForm has a model's mean score over some attempts, and the geometric means of its times.

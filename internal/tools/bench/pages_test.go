@@ -46,6 +46,7 @@ func TestPages(t *testing.T) {
 	page("docs/results.md", "short", short.runTables())
 	page("docs/results.md", "long", long.runTables())
 	page("docs/results.md", "forms", long.withForms().formTable())
+	page("docs/results.md", "sizes", long.withForms().sizeTable())
 	page("docs/defaults.md", "heads", ground.heads().regrets())
 	page("docs/defaults.md", "terms", ground.heads().headTable())
 

@@ -81,11 +81,11 @@ func (all results) plotCosts(t *testing.T, dataset string) []byte {
 func (all attempts) plotForms(t *testing.T) []byte {
 	peer := all.meanForm(inPyTorch)
 	low := math.Round(peer.Score) - 2
-	c := newChart(t, "The mean score on whole sets against the time from a file to its answer", "milliseconds per image, on one core", []float64{2, 3, 4, 5, 6, 7, 8}, 9, low, low+5)
-	labels := map[string]string{inPyTorch: "PyTorch's fine-tune in OpenVINO", runForm: "default", job.BestStudent: "student alone"}
-	for _, name := range append([]string{inPyTorch}, pupilForms...) {
+	c := newChart(t, "The mean score on whole sets against the time from a file to its answer", "milliseconds per image, on one core", []float64{1, 2, 3, 4, 5, 6, 7, 8}, 9, low, low+5)
+	labels := map[string]string{inPyTorch: "PyTorch's fine-tune in OpenVINO", peerAt(160): "at 160 pixels", runForm: "default", job.BestStudent: "student alone"}
+	for _, name := range append([]string{inPyTorch, peerAt(160)}, pupilForms...) {
 		f, colour, below := all.meanForm(name), "#2f81f7", 20.0
-		if name == inPyTorch {
+		if slices.Contains(peerSizes, name) {
 			colour = "#b58900"
 		} else if name == job.BestInt8 || name == job.BestQuicker { // These lie next to the default and the peer.
 			below = -11

@@ -44,6 +44,7 @@ func exportWithin(t *testing.T, folder string, run evaluate.Summary, flash, ram 
 }
 
 // TestClassifierWithinABudget: the least budget that a refusal names is enough, the run's accuracy is the file's, and two workers give the same student.
+// With a new class, it is trained afresh as a student for a chip.
 func TestClassifierWithinABudget(t *testing.T) {
 	t.Parallel()
 	folder, programs := writeBudgetInputs(t), testcluster.Build(t)
@@ -65,6 +66,12 @@ func TestClassifierWithinABudget(t *testing.T) {
 	if one.WeightsSHA256 != two.WeightsSHA256 {
 		t.Errorf("the weights of one worker are %s, and of two %s", one.WeightsSHA256, two.WeightsSHA256)
 	}
+
+	for i := range 20 {
+		testfile.Write(t, fmt.Sprintf("%s/added/middle/%d.png", folder, i), testscene.View{Scene: 100 + i, Zoom: 1}.PNG(t))
+	}
+	runIn(t, folder, programs.Coordinator, "update out added next --minutes 0.5 --set steps=4")
+	expect(t, string(testfile.Read(t, folder+"/next/job/job.yaml")), `origin: \w{64}`, `relative: true`, `integer: 0\.\d`)
 }
 
 // TestBudgetOfAnESP32S3: the limit holds with that chip's scratch buffers.

@@ -42,8 +42,8 @@ func TestShrunkFaceNetwork(t *testing.T) {
 	expect(t, string(said), "enroll with the teacher")
 }
 
-// TestShrunkClassifier: one of Pupil's own classifiers is shrunk on images without its labels, and keeps its classes. After an update, it
-// still takes its teacher's place.
+// TestShrunkClassifier: one of Pupil's own classifiers is shrunk on images without its labels, and keeps its classes and its architecture. After
+// an update, it still takes its teacher's place.
 func TestShrunkClassifier(t *testing.T) {
 	t.Parallel()
 	folder, programs := t.TempDir(), testcluster.Build(t)
@@ -56,11 +56,14 @@ func TestShrunkClassifier(t *testing.T) {
 	if f := s.Fidelity; f == nil || *f.SameClass < 0.7 || f.Cosine < 0.9 || f.MultiplyAdds > 0.6 {
 		t.Errorf("%+v", f)
 	}
-	var teacher, student struct{ Classes []string }
+	var teacher, student struct {
+		Architecture, Widths string
+		Classes []string
+	}
 	testfile.JSON(t, testfile.Read(t, folder+"/teacher/config.json"), &teacher)
 	testfile.JSON(t, testfile.Read(t, folder+"/out/student/config.json"), &student)
-	if len(teacher.Classes) == 0 || !slices.Equal(student.Classes, teacher.Classes) {
-		t.Errorf("the student has the classes %q", student.Classes)
+	if len(teacher.Classes) == 0 || !slices.Equal(student.Classes, teacher.Classes) || student.Architecture != teacher.Architecture || student.Widths == "" {
+		t.Errorf("the student is %+v", student)
 	}
 
 	photograph(t, folder+"/more/new.png", testface.Face{Person: 3000, X: 8, Y: 16, Cell: 8})
