@@ -150,7 +150,7 @@ func networkFields() []Field {
 		},
 		{
 			Path: "teacher.coarse", Type: TypeBoolean, Default: "false",
-			Meaning: "A quantized transformer sees the augmented views in [coarser integers](benchmarks.md#teachers), which is faster with VNNI. " +
+			Meaning: "A quantized transformer sees the augmented views in [coarser integers](defaults.md#coarser-integers), which is faster with VNNI. " +
 				"The plain views, which its head is fitted to, do not change.",
 		},
 		{
