@@ -10,7 +10,7 @@ import (
 func (t *attentionTask) attend(part, next int, s *scratch) {
 	image, head := part/t.heads, part%t.heads
 	keys, values := t.keysAndValues(image, head, s)
-	rounded := t.roundKeys(keys, s)
+	t.roundKeys(keys, s)
 	all, skipped := t.span(t.q, image*t.queries, t.queries, head)
 	scale := float32(math.Log2E / math.Sqrt(float64(t.head)))
 	for i, n := 0, 0; i < all.count; i += n {
@@ -24,7 +24,7 @@ func (t *attentionTask) attend(part, next int, s *scratch) {
 			t.rotate(q.strip(j), token(j), lanes, 1, lanes)
 		}
 		if t.ofHeads != nil {
-			multiplyIntegers(scores, &rounded, 0, t.ofHeads.apply(q, 0, s), false)
+			multiplyIntegers(scores, &s.roundedKeys, 0, t.ofHeads.apply(q, 0, s), false)
 		} else {
 			multiply(scores, keys, q, false, s)
 		}
@@ -69,17 +69,16 @@ func (t *attentionTask) keysAndValues(image, head int, s *scratch) (keys, values
 	return keys, values
 }
 
-// roundKeys returns a head's keys as the weights of a quantized product, if the scores are in int8.
-func (t *attentionTask) roundKeys(keys matrix, s *scratch) integers {
+// roundKeys makes a head's keys the weights of a quantized product, if the scores are in int8.
+func (t *attentionTask) roundKeys(keys matrix, s *scratch) {
 	if t.ofHeads == nil {
-		return integers{}
+		return
 	}
 	rows, blocks := stripsFor(t.tokens)*lanes, padded(t.head)/blockChannels
-	s.keyWords = slices.Grow(s.keyWords[:0], rows*blocks*blockWords)[:rows*blocks*blockWords]
-	w := integers{s.keyWords, grow(&s.keyScales, rows), grow(&s.keyBias, rows), true}
-	clear(w.bias)
-	t.ofHeads.fill(&w, &Linear{In: t.head, Out: t.tokens, Weight: keys.values}, 0, t.head, s)
-	return w
+	words := slices.Grow(s.roundedKeys.words[:0], rows*blocks*blockWords)[:rows*blocks*blockWords]
+	s.roundedKeys = integers{words, grow(&s.keyScales, rows), grow(&s.keyBias, rows), true}
+	clear(s.roundedKeys.bias)
+	t.ofHeads.fill(&s.roundedKeys, &Linear{In: t.head, Out: t.tokens, Weight: keys.values}, 0, t.head, s)
 }
 
 // rotate applies rotary positions to those of n queries or keys that have one. v starts with the token first, and has the given strides.

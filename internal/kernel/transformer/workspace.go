@@ -31,7 +31,7 @@ type scratch struct {
 	blocks, mix                   []float32
 	inverses                      [floatStrips * lanes]float32
 	squares                       line // of the steps to which a block is rounded
-	keyWords                      []uint32
+	roundedKeys                   integers
 	keyScales, keyBias            []float32
 	products                      kernel.Workspace // of the generic implementation
 }

@@ -58,7 +58,7 @@ func TestShrunkClassifier(t *testing.T) {
 	}
 	var teacher, student struct {
 		Architecture, Widths string
-		Classes []string
+		Classes              []string
 	}
 	testfile.JSON(t, testfile.Read(t, folder+"/teacher/config.json"), &teacher)
 	testfile.JSON(t, testfile.Read(t, folder+"/out/student/config.json"), &student)
