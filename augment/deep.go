@@ -189,24 +189,26 @@ func Unread(data []byte) (pages, channels int) {
 	return max(0, l.Pages-1), l.Unread
 }
 
-// shrunk returns the raster with each square of factor x factor pixels averaged.
+// shrunk returns the raster smaller by a factor, with the bilinear filter of the views. Values that are not numbers do not count.
 func (r *raster) shrunk(factor int) *tiff.Raster {
 	small := &tiff.Raster{Width: (r.Width + factor - 1) / factor, Height: (r.Height + factor - 1) / factor, Channels: r.Channels, White: r.White}
 	small.Values = make([]float32, small.Width*small.Height*r.Channels)
-	sums, counts := make([]float64, len(small.Values)), make([]float64, len(small.Values))
-	for y := range r.Height {
-		for x := range r.Width {
-			to := (y/factor*small.Width + x/factor) * r.Channels
-			for c, v := range r.Values[(y*r.Width+x)*r.Channels:][:r.Channels] {
-				if !math.IsNaN(float64(v)) {
-					sums[to+c] += float64(v)
-					counts[to+c]++
+	var columns, rows taps
+	columns.compute(r.Width, small.Width, course{})
+	rows.compute(r.Height, small.Height, course{})
+	for i := range small.Values {
+		across, left := columns.of(i / r.Channels % small.Width)
+		down, top := rows.of(i / r.Channels / small.Width)
+		var sum, weight float64
+		for y, a := range down {
+			row := r.Values[((top+y)*r.Width+left)*r.Channels+i%r.Channels:]
+			for x, b := range across {
+				if v, w := float64(row[x*r.Channels]), float64(a*b); w > 0 && !math.IsNaN(v) {
+					sum, weight = sum+float64(w*v), weight+w
 				}
 			}
 		}
-	}
-	for i := range sums {
-		small.Values[i] = float32(sums[i] / counts[i])
+		small.Values[i] = float32(sum / weight)
 	}
 	return small
 }

@@ -13,7 +13,8 @@ import (
 
 // Smaller returns an encoded image as a JPEG whose shorter side has so many pixels, so that it is decoded in a fraction of the time. One that is not
 // at least half as large again stays as it is, as does one with transparent parts or that cannot be decoded: those are data themselves. Values
-// that a JPEG would lose are kept: a Narrow image becomes a TIFF of its depth, smaller by a whole factor, and a Faint one a PNG.
+// that a JPEG would lose are kept: a Narrow image becomes a TIFF of its depth, smaller by a whole factor, and one that is Faint or has a
+// fine pattern of colours a PNG.
 func Smaller(data []byte, side int) []byte {
 	const (
 		worth   = 1.5
@@ -33,25 +34,44 @@ func Smaller(data []byte, side int) []byte {
 	if name != "JPEG" && !opaque(data) {
 		return data
 	}
-	m, err := DecodeAtLeast(data, 3, side)
-	if err != nil {
-		return data
+	m := Draft(data, 3, side)
+	if m == nil {
+		if m, err = DecodeAtLeast(data, 3, min(width, height)); err != nil {
+			return data
+		}
 	}
 	if m.grey() {
 		m = m.Convert(1)
 	}
+	// The views filter the image again, so a bilinear filter here would leave them softer than those of the file.
 	short := min(m.Width, m.Height)
-	smaller := m.Drawn((m.Width*side+short/2)/short, (m.Height*side+short/2)/short)
+	small := m.resized((m.Width*side+short/2)/short, (m.Height*side+short/2)/short, true)
+	smaller := small.Drawn(small.Width, small.Height)
 	var b bytes.Buffer
-	if name != "JPEG" && m.Span().Faint() {
+	err = jpeg.Encode(&b, smaller, &jpeg.Options{Quality: quality})
+	if name != "JPEG" && m.Span().Faint() || err == nil && small.loses(b.Bytes()) {
+		b.Reset()
 		err = png.Encode(&b, smaller)
-	} else {
-		err = jpeg.Encode(&b, smaller, &jpeg.Options{Quality: quality})
 	}
 	if err != nil {
 		return data
 	}
 	return b.Bytes()
+}
+
+// loses reports whether a JPEG of the image differs from it by more than those of photographs do. Its colours have only half the pixels each way.
+func (m *Image) loses(encoded []byte) bool {
+	const most = 8 // levels, as a root mean square
+	lossy, err := Decode(encoded, m.Channels)
+	if err != nil {
+		return true
+	}
+	sum := 0
+	for i, v := range m.Pix {
+		d := int(v) - int(lossy.Pix[i])
+		sum += d * d
+	}
+	return sum > most*most*len(m.Pix)
 }
 
 // opaque says whether no part of an image is transparent.

@@ -18,18 +18,20 @@ func (p *Pipeline) Stretch(dst []float32, img *Image, width, height int, window 
 }
 
 // Resized returns a copy of the image at another size, with the antialiased bilinear filter of the views.
-func (m *Image) Resized(width, height int) *Image {
+func (m *Image) Resized(width, height int) *Image { return m.resized(width, height, false) }
+
+func (m *Image) resized(width, height int, cubic bool) *Image {
 	const band = 64 // rows at a time, which bounds the memory
 	m.check()
 	out := &Image{width, height, m.Channels, make([]uint8, 0, width*height*m.Channels)}
-	var s scratch
+	s := scratch{columns: taps{cubic: cubic}, rows: taps{cubic: cubic}}
 	var values []float32
 	for y := 0; y < height; y += band {
 		rows := min(band, height-y)
 		values = grow(values, rows*width*m.Channels)
 		resizeWindow(values, m, width, height, rectangle{0, y, width, rows}, finish{factor: 1}, &s)
 		for _, v := range values {
-			out.Pix = append(out.Pix, uint8(float32(255*v)+0.5))
+			out.Pix = append(out.Pix, uint8(float32(255*min(max(v, 0), 1))+0.5))
 		}
 	}
 	return out

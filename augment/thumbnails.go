@@ -3,7 +3,8 @@ package augment
 import fast "pupil/augment/jpeg"
 
 // DecodeAtLeast is Decode for small images of large ones: a JPEG is made smaller by 2, 4 or 8 while it is read, as long as its shorter side keeps
-// so many pixels. Deep values that would be hard to see are stretched from black to white.
+// so many pixels. A fine texture may turn into a moiré, so networks get a Draft instead.
+// Deep values that would be hard to see are stretched from black to white.
 func DecodeAtLeast(data []byte, channels, side int) (*Image, error) {
 	if f, width, height := describeJPEG(data); reduction(width, height, side) > 1 {
 		if m, ok := fast.DecodeReduced(data, reduction(width, height, side)); ok {
@@ -12,18 +13,6 @@ func DecodeAtLeast(data []byte, channels, side int) (*Image, error) {
 	}
 	m, _, err := Interpolated.decode(data, channels, toneMap{Background: Grey, under: midGrey, own: true}, 0)
 	return m, err
-}
-
-// Draft returns a JPEG at a quarter or an eighth of its size, if its shorter side then keeps so many pixels. That takes a tenth of the time of Decode, and
-// gives nearly the means of its pixels. It returns nil for any other image, and for one that only Decode can read or refuse.
-func Draft(data []byte, channels, side int) *Image {
-	f, width, height := describeJPEG(data)
-	if factor := reduction(width, height, side); factor >= 4 {
-		if m, ok := fast.DecodeDraft(data, factor); ok {
-			return (*Image)(m).Convert(channels).upright(f.orientation(data))
-		}
-	}
-	return nil
 }
 
 // Thumbnails returns what DecodeAtLeast gives in grey for each of some sides, and they may share their pixels. It reads the usual JPEG only once, and then

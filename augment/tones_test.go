@@ -56,7 +56,7 @@ func TestLevels(t *testing.T) {
 
 func TestSmallerKeepsDimValues(t *testing.T) {
 	small := augment.Smaller(stripes(t, 8, 100, 120), 2)
-	if got, want := toned(t, small, augment.Tones{Levels: [2]float64{100, 200}}), []uint8{0, 0, 51, 51, 0, 0, 51, 51}; !slices.Equal(got, want) {
+	if got, want := toned(t, small, augment.Tones{Levels: [2]float64{100, 200}}), []uint8{0, 8, 46, 51, 0, 8, 46, 51}; !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
 	}
 	if m, err := augment.DecodeAtLeast(small, 1, 1); err != nil || m.Pix[0] != 0 || m.Pix[3] != 255 {

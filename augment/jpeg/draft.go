@@ -4,15 +4,14 @@ import (
 	"bytes"
 	"encoding/binary"
 	"slices"
-
-	"pupil/internal/kernel"
 )
 
-// DecodeDraft is about DecodeReduced, in a fraction of its time. For a quarter or an eighth of the size, it reads only the lowest frequencies of each
-// block, and passes over the other coefficients several at a time. It refuses the same files, except for progressive ones; see draftScans.
+// DecodeDraft returns a half or a quarter of a file's size, in a fraction of the time of Decode. Of each block it reads only the frequencies that so many pixels
+// can show, and passes over the other coefficients several at a time. A fine texture thus leaves far less moiré than in the means of DecodeReduced. It refuses
+// the same files, except for progressive ones; see draftScans.
 func DecodeDraft(data []byte, factor int) (*Image, bool) {
-	if factor != 4 && factor != 8 {
-		return DecodeReduced(data, factor)
+	if factor != 2 && factor != 4 {
+		return nil, false
 	}
 	d := newDecoder(data)
 	defer d.release()
@@ -31,6 +30,7 @@ func DecodeDraft(data []byte, factor int) (*Image, bool) {
 	}
 	m, units := d.newReduced(factor), 0
 	var in interval
+	var low [64]int32
 	for my := range d.down {
 		for mx := range d.across {
 			if units == 0 || d.restart > 0 && units%d.restart == 0 {
@@ -40,102 +40,101 @@ func DecodeDraft(data []byte, factor int) (*Image, bool) {
 				in = d.nextInterval()
 			}
 			for i := range parts {
-				if !parts[i].unit(&in, mx) {
+				if !parts[i].unit(&in, mx, &low) {
 					return nil, false
 				}
 			}
 			units++
 		}
-		d.draftRows(m, parts, my*8*d.v/factor, 8*d.v/factor)
+		d.draftRows(m, parts, my, factor)
 	}
 	marker, ok := d.bits.marker()
 	return m, ok && in.ended() && marker == markerEOI
 }
 
-// draft has the samples of a component in one row of minimum coded units. A block gives its mean, or else the means of its four quarters.
+// draft has the samples of a component in one row of minimum coded units.
 type draft struct {
 	*component
 	skips        *skipTable
-	side         int // samples of a block, each way
-	across, down int // pixels of the result that a block covers
-	samples      []uint8
-	row          int // samples from one row to the next
+	across, down int       // pixels of the result that a block covers, and the frequencies that it keeps
+	needs        int       // coefficients in the zigzag order, up to the last that it keeps
+	weights      [64]int32 // the quantization of those that it keeps, and otherwise 0
+	quarters     []uint8   // two rows of samples for a row of blocks that cover 2 x 2 pixels; other blocks are in the component's plane
+	row          int       // quarters from one row to the next
 }
 
 func (d *decoder) newDraft(c *component, factor int) draft {
 	p := draft{component: c, across: 8 / factor * d.h / c.h, down: 8 / factor * d.v / c.v}
-	p.side = min(2, max(p.across, p.down))
-	p.row = d.across * c.h * p.side
-	p.samples = make([]uint8, p.row*c.v*p.side)
+	for k, at := range natural {
+		if int(at%8) < p.across && int(at/8) < p.down {
+			p.needs, p.weights[k] = k+1, c.quantization[k]
+		}
+	}
+	if p.across == 2 && p.down == 2 {
+		p.row = 2 * d.across * c.h
+		p.quarters = make([]uint8, 2*c.v*p.row)
+	} else {
+		c.pix = make([]uint8, c.stride*c.v*8)
+	}
 	return p
 }
 
-// lowest are the first coefficients of a block in the zigzag order, as far as a draft may need them.
-type lowest [5]int32
-
-// needs is how many of them it does need.
-func (p *draft) needs() int { return (p.side-1)*4 + 1 }
-
 // unit reads the component's blocks of a minimum coded unit.
-func (p *draft) unit(in *interval, mx int) bool {
+func (p *draft) unit(in *interval, mx int, low *[64]int32) bool {
 	for y := range p.v {
 		for x := mx * p.h; x < (mx+1)*p.h; x++ {
-			var low lowest
-			if !in.block(p, low[:p.needs()]) {
+			if !in.block(p, low[:p.needs]) {
 				return false
 			}
-			p.put(x, y, &low)
+			p.put(x, y, low)
 		}
 	}
 	return true
 }
 
-// put writes the samples of the block at (x, y) in the row of units.
-func (p *draft) put(x, y int, low *lowest) {
+// put writes the samples of the block at (x, y) in the row of units. low has its coefficients in the zigzag order, which are 0 afterwards.
+func (p *draft) put(x, y int, low *[64]int32) {
+	if p.quarters != nil {
+		p.putQuarters(x, y, (*[5]int32)(low[:]))
+		return
+	}
+	var coefficients [64]int32
+	last := 0
+	for k, v := range low[:p.needs] {
+		if v != 0 {
+			coefficients[natural[k]&63], low[k], last = v*p.weights[k], 0, k
+		}
+	}
+	p.write(x, y, last, &coefficients)
+}
+
+// putQuarters is put for the most numerous blocks, whose means need no transform.
+func (p *draft) putQuarters(x, y int, low *[5]int32) {
 	// What the mean of a quarter has of a block's DC coefficient, of its lowest wave along one axis, and of that along both, in 4,096ths.
 	const flat, slope, saddle = 512, 464, 420
 	sample := func(sum int64) uint8 { return uint8(min(max((sum+1<<11)>>12+128, 0), 255)) }
-	q := p.quantization
-	mean := flat * int64(low[0]) * int64(q[0])
-	if p.side == 1 {
-		p.samples[y*p.row+x] = sample(mean)
-		return
-	}
-	var left, top, both int64
-	if p.across > 1 {
-		left = slope * int64(low[1]) * int64(q[1])
-	}
-	if p.down > 1 {
-		top = slope * int64(low[2]) * int64(q[2])
-	}
-	if p.across > 1 && p.down > 1 {
-		both = saddle * int64(low[4]) * int64(q[4])
-	}
-	upper, lower := p.samples[2*(y*p.row+x):][:2], p.samples[(2*y+1)*p.row+2*x:][:2]
+	wave := func(k int) int64 { return int64(low[k]) * int64(p.weights[k]) }
+	mean, left, top, both := flat*wave(0), slope*wave(1), slope*wave(2), saddle*wave(4)
+	upper, lower := p.quarters[2*(y*p.row+x):][:2], p.quarters[(2*y+1)*p.row+2*x:][:2]
 	upper[0], upper[1] = sample(mean+top+left+both), sample(mean+top-left-both)
 	lower[0], lower[1] = sample(mean-top+left-both), sample(mean-top-left+both)
+	*low = [5]int32{}
 }
 
-// draftRows fills so many rows of m, from the first on. Samples that cover several pixels are repeated.
-func (d *decoder) draftRows(m *Image, parts []draft, first, count int) {
-	spare := d.spareRows()
-	for y := range min(count, m.Height-first) {
+// draftRows fills the rows of m that a row of minimum coded units covers.
+func (d *decoder) draftRows(m *Image, parts []draft, my, factor int) {
+	spare, count := d.spareRows(), 8*d.v/factor
+	for y := range min(count, m.Height-my*count) {
 		var rows [3][]uint8
 		for i := range parts {
-			p := &parts[i]
-			if rows[i] = p.samples[y*p.side/p.down*p.row:]; p.across != p.side {
-				samples := rows[i]
-				rows[i] = spare[i*m.Width:]
-				for x := range m.Width {
-					rows[i][x] = samples[x*p.side/p.across]
-				}
+			if p := &parts[i]; p.quarters != nil {
+				rows[i] = p.quarters[y*p.row:][:m.Width]
+			} else {
+				rows[i] = spare[i*m.Width:][:m.Width]
+				p.means(rows[i], y, 8/p.across, 8/p.down, p.height-my*8*p.v)
 			}
 		}
-		if dst := m.Pix[(first+y)*m.Width*m.Channels:][:m.Width*m.Channels]; m.Channels == 1 {
-			copy(dst, rows[0])
-		} else {
-			kernel.FromYCbCr(dst, rows[0][:m.Width], rows[1][:m.Width], rows[2][:m.Width])
-		}
+		m.putRow(my*count+y, rows)
 	}
 }
 

@@ -17,7 +17,7 @@ func (d *decoder) draftScans(factor int) (*Image, bool) {
 			return false
 		}
 		s := &d.scanning
-		if p := d.newDraft(s.parts[0], factor); s.first == 0 || s.high == 0 && s.first < p.needs() {
+		if s.first == 0 || s.high == 0 && s.first < d.newDraft(s.parts[0], factor).needs {
 			return d.scanData()
 		}
 		return d.skipScan()
@@ -33,7 +33,7 @@ func (d *decoder) draftScans(factor int) (*Image, bool) {
 		for i := range parts {
 			parts[i].putBlocks(my)
 		}
-		d.draftRows(m, parts, my*8*d.v/factor, 8*d.v/factor)
+		d.draftRows(m, parts, my, factor)
 	}
 	return m, true
 }
@@ -56,11 +56,11 @@ func (d *decoder) skipScan() bool {
 // putBlocks writes the samples of a row of minimum coded units, from the blocks that the scans have filled.
 func (p *draft) putBlocks(my int) {
 	across := p.stride / 8
+	var low [64]int32
 	for y := range p.v {
 		row := p.blocks[(my*p.v+y)*across:][:across]
 		for x := range row {
-			var low lowest
-			for k := range low {
+			for k := range p.needs {
 				low[k] = int32(row[x].coefficients[k])
 			}
 			p.put(x, y, &low)

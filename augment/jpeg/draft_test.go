@@ -44,7 +44,7 @@ func distance(a, b *augment.Image) (mean float64) {
 // A draft is near the means of the pixels. The small samples have colours as fine as their pixels, so only their brightness is compared.
 func TestDraftIsNearTheMeans(t *testing.T) {
 	check := func(name string, data []byte, channels int, most float64) {
-		for _, factor := range []int{4, 8} {
+		for _, factor := range []int{2, 4} {
 			want, _ := jpeg.DecodeReduced(data, factor)
 			got, ok := jpeg.DecodeDraft(data, factor)
 			if !ok || got.Width != want.Width || got.Height != want.Height || got.Channels != want.Channels {
@@ -57,7 +57,7 @@ func TestDraftIsNearTheMeans(t *testing.T) {
 	}
 	for _, name := range files {
 		if !strings.Contains(name, "narrow") { // whose blocks are mostly padding
-			check(name, read(t, name), 1, 8)
+			check(name, read(t, name), 1, 10)
 		}
 	}
 	for _, quality := range []int{30, 90, 100} {
@@ -69,7 +69,7 @@ func TestDraftOfProgressiveFiles(t *testing.T) {
 	for _, name := range []string{"progressive.jpg", "progressive-420.jpg", "progressive-restart.jpg"} {
 		data := read(t, name)
 		whole, _ := jpeg.DecodeScans(data)
-		for _, factor := range []int{4, 8} {
+		for _, factor := range []int{2, 4} {
 			got, ok := jpeg.DecodeDraft(data, factor)
 			if !ok || got.Width != (whole.Width+factor-1)/factor || got.Height != (whole.Height+factor-1)/factor {
 				t.Fatalf("%s at 1/%d: %v", name, factor, ok)
@@ -85,7 +85,7 @@ func TestDraftOfProgressiveFiles(t *testing.T) {
 		}
 	}
 	for _, name := range []string{"rgb-420-progressive.jpg", "cmyk-422-progressive.jpg", "ycck-444-progressive.jpg", "rgb.jpg"} {
-		if _, ok := jpeg.DecodeDraft(read(t, name), 8); ok {
+		if _, ok := jpeg.DecodeDraft(read(t, name), 4); ok {
 			t.Errorf("%s is read as if it were YCbCr", name)
 		}
 	}
@@ -119,7 +119,7 @@ func TestDraftRefusesWhatDecodeDoes(t *testing.T) {
 				continue
 			}
 			_, want := jpeg.Decode(data)
-			if _, got := jpeg.DecodeDraft(data, 4<<draws.IntN(2)); got != want {
+			if _, got := jpeg.DecodeDraft(data, 2<<draws.IntN(2)); got != want {
 				t.Fatalf("a damaged %s is read %v, and as a draft %v", name, want, got)
 			}
 		}
@@ -131,7 +131,7 @@ func BenchmarkTwelveMegapixels(b *testing.B) {
 	for name, decode := range map[string]func() (*jpeg.Image, bool){
 		"whole":   func() (*jpeg.Image, bool) { return jpeg.Decode(data) },
 		"quarter": func() (*jpeg.Image, bool) { return jpeg.DecodeDraft(data, 4) },
-		"eighth":  func() (*jpeg.Image, bool) { return jpeg.DecodeDraft(data, 8) },
+		"half":    func() (*jpeg.Image, bool) { return jpeg.DecodeDraft(data, 2) },
 	} {
 		b.Run(name, func(b *testing.B) {
 			b.SetBytes(int64(len(data)))

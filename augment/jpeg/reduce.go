@@ -73,17 +73,24 @@ func (d *decoder) newReduced(factor int) *Image {
 
 // reduce fills in the part of m that the planes hold: so many rows of minimum coded units, from the first on.
 func (d *decoder) reduce(m *Image, factor, first, units int) {
-	rows, each := d.spareRows(), 8*d.v/factor
+	spare, each := d.spareRows(), 8*d.v/factor
 	for y := first * each; y < min((first+units)*each, m.Height); y++ {
+		var rows [3][]uint8
 		for i := range d.components {
 			c := &d.components[i]
-			c.means(rows[i*m.Width:][:m.Width], y-first*each, factor*c.h/d.h, factor*c.v/d.v, c.height-first*8*c.v)
+			rows[i] = spare[i*m.Width:][:m.Width]
+			c.means(rows[i], y-first*each, factor*c.h/d.h, factor*c.v/d.v, c.height-first*8*c.v)
 		}
-		if dst := m.Pix[y*m.Width*m.Channels:][:m.Width*m.Channels]; m.Channels == 1 {
-			copy(dst, rows)
-		} else {
-			kernel.FromYCbCr(dst, rows[:m.Width], rows[m.Width:2*m.Width], rows[2*m.Width:3*m.Width])
-		}
+		m.putRow(y, rows)
+	}
+}
+
+// putRow writes a row of grey, or of Y, Cb and Cr.
+func (m *Image) putRow(y int, rows [3][]uint8) {
+	if dst := m.Pix[y*m.Width*m.Channels:][:m.Width*m.Channels]; m.Channels == 1 {
+		copy(dst, rows[0])
+	} else {
+		kernel.FromYCbCr(dst, rows[0], rows[1], rows[2])
 	}
 }
 

@@ -88,7 +88,7 @@ func FuzzDecodeReduced(f *testing.F) {
 			t.Fatalf("whole it is read %v, reduced by %d %v", ok, factor, reduced)
 		}
 		progressive := bytes.Contains(data, []byte{0xff, 0xc2})
-		if draft, ok := jpeg.DecodeDraft(data, factor); ok != reduced && !(ok && progressive) || reduced && len(draft.Pix) != len(m.Pix) {
+		if draft, ok := jpeg.DecodeDraft(data, factor); ok != (reduced && factor < 8) && !(ok && progressive) || ok && reduced && len(draft.Pix) != len(m.Pix) {
 			t.Fatalf("reduced by %d it is read %v, as a draft %v", factor, reduced, ok)
 		}
 		if all, ok := jpeg.DecodeSizes(data, func([]uint8) {}, factor); reduced && (!ok || !reflect.DeepEqual(all[0], m)) {

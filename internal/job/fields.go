@@ -401,7 +401,7 @@ func networkFields() []Field {
 		},
 		{
 			Path: "student.draft", Type: TypeBoolean, Default: "false",
-			Meaning: "The trained student reads [large photographs](student.md#photographs) at a quarter or an eighth of their size.",
+			Meaning: "The trained student reads [large photographs](student.md#photographs) at a half or a quarter of their size.",
 		},
 		{
 			Path: "student.replaces", Type: TypeBoolean, Default: "false",

@@ -166,7 +166,7 @@ func (m *Model) decode(to []float32, data []byte, key augment.Key, by augment.De
 	return img, shared, err
 }
 
-// draft returns a large photograph with few more pixels than the network sees, if the model reads them that way. Otherwise it returns nil.
+// draft returns a large photograph at a fraction of its size, if the model reads them that way. Otherwise it returns nil.
 func (m *Model) draft(data []byte) *augment.Image {
 	if !m.Config.Draft {
 		return nil

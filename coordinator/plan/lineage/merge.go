@@ -9,11 +9,10 @@ import (
 	"slices"
 	"strings"
 
-	"pupil/augment"
 	"pupil/internal/base/parallel"
 	"pupil/internal/base/system"
 	"pupil/internal/data/dataset"
-	"pupil/internal/data/imagefile"
+	"pupil/internal/data/duplicate"
 	"pupil/internal/data/partition"
 	"pupil/internal/data/site"
 	"pupil/internal/data/target"
@@ -123,20 +122,19 @@ func (m *Merge) match(ctx context.Context, image dataset.Image) (copies []*datas
 	if reduced, large := m.originals[sum]; !large || reduced != "" {
 		return m.bySum[cmp.Or(reduced, sum)], false
 	}
-	const most = 8 // namesakes whose size is tried
+	// The parent's dataset does not say which image the file became, so it is the namesake that looks most like it.
+	const most = 32
 	namesakes := m.byName[path.Base(image.Name)]
-	sides := []int{imagefile.Side}
-	for _, old := range namesakes[:min(most, len(namesakes))] { // small objects call for larger copies
-		if packed, err := old.Read(ctx); err == nil {
-			if _, width, height, err := augment.Describe(packed); err == nil && !slices.Contains(sides, min(width, height)) {
-				sides = append(sides, min(width, height))
-			}
-		}
+	if same := slices.IndexFunc(namesakes, func(old *dataset.Image) bool { return old.Name == image.Name }); same >= most {
+		namesakes = namesakes[same:]
 	}
-	for _, side := range sides {
-		if copies := m.bySum[dataset.Sum(augment.Smaller(data, side))]; copies != nil {
-			return copies, false
-		}
+	var signatures []*duplicate.Signature
+	for _, old := range namesakes[:min(most, len(namesakes))] {
+		packed, _ := old.Read(ctx) // one that cannot be read has no signature
+		signatures = append(signatures, duplicate.Of(packed))
+	}
+	if i := duplicate.Of(data).Nearest(signatures); i >= 0 {
+		return m.bySum[namesakes[i].Stamp], false
 	}
 	return nil, true
 }

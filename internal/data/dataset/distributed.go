@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 
 	"pupil/internal/base/schema"
 	"pupil/internal/data/imagefile"
@@ -34,6 +35,7 @@ type packedShard struct {
 	Statistics statistics          `json:"statistics"`
 	Refused    []imagefile.Refusal `json:"refused"`
 	Originals  []string            `json:"originals"`
+	Reduced    map[string]string   `json:"reduced"`
 }
 
 func packedShardKey(shard int) string { return fmt.Sprintf("packed/%05d.json", shard) }
@@ -79,7 +81,7 @@ func (p *Packing) Shard(ctx context.Context, shard, first, end int, packed func(
 	if err := fill(ctx, w, &j, part.Images, ImportOptions{KeepGoing: true, Workers: readers, Progress: func(int, int) { packed() }}); err != nil {
 		return err
 	}
-	done := packedShard{Source: p.stamp, Statistics: w.stats, Refused: j.refused}
+	done := packedShard{Source: p.stamp, Statistics: w.stats, Refused: j.refused, Reduced: reducedOf(part.Images)}
 	if done.Originals, err = originalsOf(ctx, part.Images); err != nil {
 		return err
 	}
@@ -117,12 +119,14 @@ func (p *Packing) Finish(ctx context.Context, first, end int) (refused []imagefi
 		return nil, err
 	}
 	var originals []string
+	reduced := map[string]string{}
 	for shard := first; shard < end; shard++ {
 		done, err := p.read(ctx, shard)
 		if err != nil {
 			return nil, err
 		}
 		refused, originals = append(refused, done.Refused...), append(originals, done.Originals...)
+		maps.Copy(reduced, done.Reduced)
 		if done.Shard != nil {
 			w.manifest.Shards, w.manifest.Count = append(w.manifest.Shards, *done.Shard), w.manifest.Count+done.Shard.Count
 			w.stats.merge(done.Statistics)
@@ -131,7 +135,7 @@ func (p *Packing) Finish(ctx context.Context, first, end int) (refused []imagefi
 	if w.manifest.Count == 0 && len(refused) > 0 {
 		return nil, fmt.Errorf("%w: no image in %s can be read; %s: %s", imagefile.ErrImage, p.source.Place, refused[0].Origin, refused[0].Reason)
 	}
-	if err := storeOriginals(ctx, p.to, originals); err != nil {
+	if err := storeOriginals(ctx, p.to, originals, reduced); err != nil {
 		return nil, err
 	}
 	return refused, w.Close(ctx)

@@ -32,16 +32,19 @@ func writeOriginals(ctx context.Context, dst storage.Bucket, images []Image, bas
 		}
 		sums = append(slices.Sorted(maps.Keys(reduced)), sums...)
 	}
+	maps.Copy(reduced, reducedOf(images))
+	return storeOriginals(ctx, dst, sums, reduced)
+}
+
+// reducedOf maps the Sum of each larger file that has been read to that of its image.
+func reducedOf(images []Image) map[string]string {
+	reduced := map[string]string{}
 	for _, m := range images {
 		if o := m.reduced(); o != nil {
 			reduced[o.sum] = o.small
 		}
 	}
-	if err := storeOriginals(ctx, dst, sums); err != nil || len(reduced) == 0 {
-		return err
-	}
-	data, _ := json.Marshal(reduced) // strings cannot fail
-	return storage.WriteAll(ctx, dst, reducedKey, data)
+	return reduced
 }
 
 func originalsOf(ctx context.Context, images []Image) (sums []string, err error) {
@@ -57,15 +60,16 @@ func originalsOf(ctx context.Context, images []Image) (sums []string, err error)
 	return sums, nil
 }
 
-func storeOriginals(ctx context.Context, dst storage.Bucket, sums []string) error {
+func storeOriginals(ctx context.Context, dst storage.Bucket, sums []string, reduced map[string]string) error {
 	if len(sums) == 0 {
 		return nil
 	}
-	data, err := json.Marshal(sums)
-	if err != nil {
+	files, _ := json.Marshal(sums) // strings cannot fail
+	if err := storage.WriteAll(ctx, dst, originalsKey, files); err != nil {
 		return err
 	}
-	return storage.WriteAll(ctx, dst, originalsKey, data)
+	images, _ := json.Marshal(reduced)
+	return storage.WriteAll(ctx, dst, reducedKey, images)
 }
 
 // Known returns what Sum gives for the images, and for the larger files that some were made from, in no order.

@@ -59,3 +59,17 @@ func (s *Set) Has(v *Signature) bool {
 	slices.Sort(near)
 	return len(near) <= MostVersions || near[MostVersions] > ratio*(near[0]+1)
 }
+
+// Nearest returns the place of the signature that is most like a, or -1 if none could be of a copy. Any of them may be nil.
+func (a *Signature) Nearest(others []*Signature) int {
+	nearest, least := -1, sameSignature+1
+	for i, b := range others {
+		if a == nil || b == nil {
+			continue
+		}
+		if d := a.distance(b, least); d < least {
+			nearest, least = i, d
+		}
+	}
+	return nearest
+}

@@ -112,7 +112,7 @@ func TestPackedDatasetComesBackUnchanged(t *testing.T) {
 	for _, place := range []string{"packed", "packed.zip", "packed.tar"} {
 		again := t.TempDir()
 		says(t, root, "", testcluster.Build(t).Coordinator, "data", "import", place, again, "--shard-size", "3")
-		for _, name := range []string{"manifest.json", "originals.json"} {
+		for _, name := range []string{"manifest.json", "originals.json", "reduced.json"} {
 			if got := testfile.Read(t, filepath.Join(again, name)); !bytes.Equal(got, testfile.Read(t, filepath.Join(root, "packed", name))) {
 				t.Errorf("%s of %s has become %s", name, place, got)
 			}
