@@ -47,6 +47,10 @@ func goingFurther(s *evaluate.Summary, c plan.Config, flags []string) string {
 	if slices.Contains(flags, "--for-cluster=true") {
 		cluster = ""
 	}
-	return fmt.Sprintf("The teacher is %.0f points ahead. To continue from this student and the teacher's stored features%s:\n  %s\n",
-		100*(*scores.Teacher-*scores.Accuracy), cluster, strings.Join(words, " "))
+	doubt := ""
+	if s.Verdict != nil && s.Verdict.Compared["teacher"] == "alike" {
+		doubt = ", which may be chance"
+	}
+	return fmt.Sprintf("The teacher is %.0f points ahead%s. To continue from this student and the teacher's stored features%s:\n  %s\n",
+		100*(*scores.Teacher-*scores.Accuracy), doubt, cluster, strings.Join(words, " "))
 }

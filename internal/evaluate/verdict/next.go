@@ -53,7 +53,7 @@ func next(f Figures, v *wire.Verdict) []string {
 	if i := termWithLabels(s); i >= 0 && v.State != wire.StateFailed { // docs/loss.md has the figures
 		keys := closer(s, i)
 		add(f.Taught && v.Compared["teacher"] == worse && keys != "", "Make the student follow its teacher more closely:%s", keys)
-		add(f.Taught && v.Compared["teacher"] == alike && s.Loss[i].Weight >= heavy,
+		add(caughtUp(f, v) && s.Loss[i].Weight >= heavy,
 			"The student has caught up with its teacher, and may improve if the labels get equal weight: --set loss.%d.weight=1", i)
 		add(f.Taught && v.Compared["teacher"] == better, "Try training without this teacher: it is less accurate than the student, and may hold it back.")
 	}
@@ -77,8 +77,7 @@ func next(f Figures, v *wire.Verdict) []string {
 		offer(wire.ActionKnown, s.Student.Init == "", pretrained)
 		add(s.Student.Width < 1, "Use a larger student: --set student.width=%g", min(1, 2*s.Student.Width))
 	case wire.StateSettled:
-		caughtUp := f.Taught && v.Compared["teacher"] == alike // Distilling a classifier aims no higher than its teacher.
-		room := *c.Accuracy < learnt && !caughtUp
+		room := *c.Accuracy < learnt && !caughtUp(f, v) // Distilling a classifier aims no higher than its teacher.
 		offer(wire.ActionPictures, room && !f.scarce(), "Add images, especially of the classes that it confuses.")
 		add(room && s.Student.Width < 1, "Use a larger student: --set student.width=%g", min(1, 2*s.Student.Width))
 	}

@@ -118,8 +118,19 @@ const gap = 0.1
 // learnt is the training accuracy at which a student has learned its images.
 const learnt = 0.95
 
+// memorised is the training accuracy under which a student is still short of its own images, however new ones fare.
+const memorised = 0.8
+
 func overfits(c wire.Classifier) bool {
-	return c.Training != nil && *c.Training > *c.Accuracy+max(gap, c.Margin)
+	return c.Training != nil && *c.Training >= memorised && *c.Training > *c.Accuracy+max(gap, c.Margin)
+}
+
+// trails reports whether a student's figure is behind another by more than would pass for the same, whether or not chance could explain that.
+func trails(student, other float64) bool { return student < other-0.02 }
+
+// caughtUp reports whether the student is about as accurate as a teacher that knows the classes.
+func caughtUp(f Figures, v *wire.Verdict) bool {
+	return f.Taught && v.Compared["teacher"] == alike && !trails(*f.Classifier.Accuracy, *f.Classifier.Teacher)
 }
 
 func state(c wire.Classifier, compared map[string]string) string {
@@ -147,7 +158,11 @@ func peers(c wire.Classifier, compared map[string]string) []string {
 		{"guessing", "guessing", c.Guessing}, {"untrained", "the same network before training", c.Untrained}, {"teacher", "its teacher", c.Teacher},
 	} {
 		if p.value != nil && (p.name != "guessing" || c.ByClass == nil || c.MeanLeads()) { // In the other case, rareClasses compares with guessing.
-			parts = append(parts, fmt.Sprintf("%s %s (%s)", words[compared[p.name]], p.text, percent(*p.value)))
+			word := words[compared[p.name]]
+			if compared[p.name] == alike && trails(*c.Accuracy, *p.value) {
+				word = "not clearly worse than"
+			}
+			parts = append(parts, fmt.Sprintf("%s %s (%s)", word, p.text, percent(*p.value)))
 		}
 	}
 	if len(parts) == 0 {

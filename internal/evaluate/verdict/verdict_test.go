@@ -48,6 +48,8 @@ func TestStates(t *testing.T) {
 		"worse":           {new(0.4), new(0.5), new(0.6), nil, 500, wire.StateFailed, "worse than the same network before training (60%)", "learning_rate"},
 		"memorised":       {new(0.6), new(0.99), new(0.3), nil, 500, wire.StateOverfitting, "gets 99%", "views.student.flip"},
 		"still learning":  {new(0.6), new(0.65), new(0.3), nil, 500, wire.StateLearning, "is only 65%", "--set epochs=20"},
+		"far from both":   {new(0.5), new(0.68), new(0.3), nil, 500, wire.StateLearning, "is only 68%", "--set epochs=20"},
+		"perhaps behind":  {new(0.86), new(0.92), new(0.3), new(0.9), 100, wire.StateSettled, "not clearly worse than its teacher (90%)", "Add images"},
 		"behind teacher":  {new(0.6), new(0.65), new(0.3), new(0.9), 500, wire.StateLearning, "worse than its teacher (90%)", "--set epochs=20"},
 		"like teacher":    {new(0.9), new(0.92), new(0.3), new(0.91), 500, wire.StateSettled, "about as good as its teacher (91%)", "Add images"},
 		"few test images": {new(0.9), new(0.99), new(0.8), nil, 20, wire.StateSettled, "± 14 points", "Hold out more images"},
