@@ -57,8 +57,7 @@ func initCommand() *cobra.Command {
 			"cross-validated, and some unlabelled images are held out to compare the student with its teacher.\n\n" +
 			"The teacher and a pretrained student are downloaded from the Hugging Face hub. The teacher gets at most\n" +
 			"--minutes to extract features; if there is time, init tries two teachers on your labels and picks the better\n" +
-			"one. Use --teacher and --start-from to choose other networks, or none. Without the hub, the student starts from\n" +
-			"random weights.\n\n" +
+			"one. Use --teacher and --start-from to choose other networks, or none.\n\n" +
 			"If you have few labels or none, use --unlabelled or --classes. FOLDER/caught.png then shows which images the\n" +
 			"teacher assigns to each class. With neither labels nor names, the student is a feature extractor.\n\n" +
 			"Init times a few steps and sets the number of steps so that the run takes about --minutes. It chooses the batch\n" +

@@ -40,37 +40,30 @@ func TestChooseNetworks(t *testing.T) {
 		teacher, student stock.Model
 		said             string
 	}{
-		"by default":         {served: all, teacher: dinov2, student: students[0], said: "dinov2-small: 88 MB, once; licence: Apache-2.0"},
-		"small":              {Config: Config{Small: true}, served: all, teacher: dinov2, student: smallStudent},
-		"little memory":      {Config: Config{Memory: 4e8}, served: all, teacher: dinov2, student: smallStudent, said: "to fit into 400 MB of memory"},
-		"with words":         {Config: Config{Classes: []string{"a", "b"}}, served: all, unlabelled: true, teacher: siglip, student: students[0]},
-		"the last student":   {served: []stock.Model{dinov2, last}, teacher: dinov2, student: last, said: "starts from timm/resnet18.a1_in1k, since"},
-		"no teacher served":  {served: students, student: students[0], said: "on the labels only"},
-		"no teacher wanted":  {Config: Config{Teacher: None}, served: all, student: students[0]},
-		"no time for it":     {Config: Config{Inclusive: true, Minutes: 0.2}, served: all, student: students[0], said: "too much of --minutes 0.2"},
-		"time for it":        {Config: Config{Inclusive: true, Minutes: 5}, served: all, teacher: dinov2, student: students[0]},
-		"random weights":     {Config: Config{Start: None}, served: all},
-		"no hub":             {said: "copy the files of https://huggingface.co/timm/mobilenetv3_large_100.ra_in1k"},
-		"a heap with no hub": {unlabelled: true, said: "pass it to --teacher"},
-		"a heap alone":       {Config: Config{Teacher: None}, unlabelled: true, said: "need a teacher"},
+		"by default":                {served: all, teacher: dinov2, student: students[0], said: "dinov2-small: 88 MB, once; licence: Apache-2.0"},
+		"small":                     {Config: Config{Small: true}, served: all, teacher: dinov2, student: smallStudent},
+		"little memory":             {Config: Config{Memory: 4e8}, served: all, teacher: dinov2, student: smallStudent, said: "to fit into 400 MB of memory"},
+		"with words":                {Config: Config{Classes: []string{"a", "b"}}, served: all, unlabelled: true, teacher: siglip, student: students[0]},
+		"the last student":          {served: []stock.Model{dinov2, last}, teacher: dinov2, student: last, said: "starts from timm/resnet18.a1_in1k, since"},
+		"no teacher served":         {served: students, student: students[0], said: "on the labels only"},
+		"no teacher wanted":         {Config: Config{Teacher: None}, served: all, student: students[0]},
+		"no time for it":            {Config: Config{Inclusive: true, Minutes: 0.2}, served: all, student: students[0], said: "too much of --minutes 0.2"},
+		"time for it":               {Config: Config{Inclusive: true, Minutes: 5}, served: all, teacher: dinov2, student: students[0]},
+		"random weights":            {Config: Config{Start: None}, served: all},
+		"a heap, no teacher served": {served: students, unlabelled: true, student: students[0], said: "pass it to --teacher"},
+		"a heap alone":              {Config: Config{Teacher: None}, served: students, unlabelled: true, student: students[0], said: "need a teacher"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			hub := testhub.Use(t)
 			for _, s := range c.served {
 				hub.Publish(s.Name, testhub.Model{Files: files})
 			}
-			if c.served == nil {
-				t.Setenv("HF_HUB_OFFLINE", "1")
-			}
 			m := newStages(t, c.Config).count(10, 10)
 			m.d.teacher.head = c.unlabelled
 			m.d.student = must(m.chooseStudent(t.Context(), m.d))
 			teacher, err := m.selector().choose(t.Context(), m.d)
 			w := m.d.with(teacher).requirements()
-			if err == nil && strings.Contains(m.fallback, "random weights") != (c.served == nil) {
-				t.Errorf("the fallback is %q", m.fallback)
-			}
-			if said := fmt.Sprint(m.notices, err); (err != nil) != (c.unlabelled && c.served == nil) || !strings.Contains(said, c.said) {
+			if said := fmt.Sprint(m.notices, err); (err != nil) != (c.unlabelled && len(c.served) == len(students)) || !strings.Contains(said, c.said) {
 				t.Fatal(said)
 			}
 			if repository(w.Teacher) != c.teacher.Name || repository(w.Start) != c.student.Name || w.Head != (c.unlabelled || w.Teacher != nil) {
@@ -149,14 +142,32 @@ func TestATeacherNeedsALargerLeadWhereEdgesMatter(t *testing.T) {
 	}
 }
 
-func TestTimeoutOfDefaultModels(t *testing.T) {
-	hub := testhub.Use(t)
-	hub.Inject(func(_ http.ResponseWriter, r *http.Request, _ http.Handler) { <-r.Context().Done() })
-	t.Setenv("HF_HUB_ETAG_TIMEOUT", "1")
-	m := newStages(t, Config{})
-	_, err := m.chooseStudent(t.Context(), m.newDraft(&survey{}))
-	if n := len(hub.Requests()); err != nil || n > 1 || !strings.Contains(m.fallback, "no response for 1s") {
-		t.Errorf("%d requests, fallback %q, error %v", n, m.fallback, err)
+// A student from random weights is far worse, so nobody gets one unasked.
+func TestNoStudentWithoutItsWeights(t *testing.T) {
+	full := func(op, _ string) error { return map[string]error{"room": syscall.ENOSPC}[op] }
+	for said, arrange := range map[string]func(*testing.T, *testhub.Hub){
+		"copy the files of https://huggingface.co/timm/mobilenetv3_large_100.ra_in1k": func(t *testing.T, _ *testhub.Hub) { t.Setenv("HF_HUB_OFFLINE", "1") },
+		"free; make room": func(t *testing.T, h *testhub.Hub) {
+			h.Publish(stock.LargeStudent.Name, testhub.Model{Files: modelFiles(t)})
+			t.Cleanup(disk.Inject(h.Cache, full))
+		},
+		"no response for 1s": func(t *testing.T, h *testhub.Hub) {
+			h.Inject(func(_ http.ResponseWriter, r *http.Request, _ http.Handler) { <-r.Context().Done() })
+			t.Setenv("HF_HUB_ETAG_TIMEOUT", "1")
+			t.Cleanup(func() {
+				if n := len(h.Requests()); n > 1 {
+					t.Errorf("a silent hub got %d requests", n)
+				}
+			})
+		},
+	} {
+		t.Run(said[:8], func(t *testing.T) {
+			arrange(t, testhub.Use(t))
+			m := newStages(t, Config{})
+			if _, err := m.chooseStudent(t.Context(), m.newDraft(&survey{})); err == nil || !strings.Contains(err.Error(), said) || !strings.Contains(err.Error(), "--start-from none") {
+				t.Error(err)
+			}
+		})
 	}
 }
 
@@ -164,17 +175,11 @@ func TestTimeoutOfDefaultModels(t *testing.T) {
 func TestFallbacksNameModelAndCause(t *testing.T) {
 	files := modelFiles(t)
 	student, teacher := stock.LargeStudent, stock.DINOv2
-	full := func(op, _ string) error { return map[string]error{"room": syscall.ENOSPC}[op] }
 	for name, c := range map[string]struct {
 		arrange func(*testing.T, *testhub.Hub, *stages)
 		lines   []string // patterns
 		missing []string
 	}{
-		"a full disk": {
-			func(t *testing.T, h *testhub.Hub, _ *stages) { t.Cleanup(disk.Inject(h.Cache, full)) },
-			[]string{"random weights: hf://timm/mobilenetv3_large.* free; make room"},
-			[]string{student.Name, stock.Students[1].Name},
-		},
 		"another student, and no teacher": {
 			func(_ *testing.T, h *testhub.Hub, _ *stages) {
 				h.Publish(student.Name, testhub.Model{Files: files, Token: "secret"})

@@ -27,7 +27,7 @@ type student struct {
 	integer, budgeted, knows, gentle bool // as in recipe.Requirements
 }
 
-// chooseStudent takes the cut teacher or the user's student, or else the first stock student that is available. If none is, a job without limits starts from random weights.
+// chooseStudent takes the cut teacher or the user's student, or else the first stock student that is available.
 func (p planner) chooseStudent(ctx context.Context, d draft) (_ student, err error) {
 	s := d.survey
 	if s.uncut != nil {
@@ -77,9 +77,8 @@ func (p planner) chooseStudent(ctx context.Context, d draft) (_ student, err err
 	if p.limited() || p.budgeted() {
 		return chosen, fmt.Errorf("no student within the limits can be downloaded: %w; %s", first, offlineAdvice("--start-from", all[0]))
 	}
-	p.fallBack("the student starts from random weights: %v. With a few thousand photographs or fewer, that costs 10 points of accuracy or more%s",
-		first, orCopy(first, "--start-from", all[0]))
-	return chosen, nil
+	return chosen, fmt.Errorf("the student's pretrained weights cannot be downloaded: %w%s. --start-from none does without them, "+
+		"which costs 10 points of accuracy or more with a few thousand photographs", first, orCopy(first, "--start-from", all[0]))
 }
 
 // students lists the stock students that suit the flags, in order of preference.
