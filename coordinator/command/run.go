@@ -204,8 +204,8 @@ func (f *runFlags) conclude(w io.Writer, file string, s *evaluate.Summary, faile
 	if failed == nil && s.Resume != "" {
 		return fmt.Errorf("stopped and saved after step %d of %d; resume with: %s", s.Steps, s.TotalSteps, s.Resume)
 	}
-	if failed == nil && s.Choice.Missed() {
-		return config.ErrShort
+	if failed == nil {
+		return config.Short(s.Shortfall())
 	}
 	return failed
 }

@@ -231,7 +231,7 @@ func (f finished) checkCost(ctx context.Context) error {
 		f.warn("--set student.integer=0 leaves a student that is not trained for integers")
 	}
 	if megabytes := f.teacherMegabytes(); (e.Best == job.BestTeacher || e.Best == job.BestCascade) && exceeds(megabytes, e.MaxMB) {
-		f.warn("--best=%s goes beyond --max-mb %g, since the teacher has %.0f MB; to keep to that limit, use --best", e.Best, e.MaxMB, megabytes)
+		return usage.Errorf("--best=%s goes beyond --max-mb %g, since the teacher has %.0f MB; to keep to that limit, use --best", e.Best, e.MaxMB, megabytes)
 	}
 	if t == nil || w.Replaces || w.Budgeted || f.Teacher == "" || t.MultiplyAdds == 0 || w.Supervised() && !f.survey.given.expert {
 		return nil

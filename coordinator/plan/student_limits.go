@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"pupil/coordinator/plan/recipe"
+	"pupil/coordinator/plan/settings"
 	"pupil/internal/base/usage"
 	"pupil/internal/teach/dryrun"
 	"pupil/internal/zoo/stock"
@@ -44,6 +45,11 @@ const leastCut = 3
 
 func (c Config) limited() bool { return c.MaxMilliseconds > 0 || c.MaxMegabytes > 0 }
 
+// inIntegers reports whether the flags ask for a student that computes in integers.
+func (c Config) inIntegers() bool {
+	return c.Integer || slices.ContainsFunc(c.Set, func(o string) bool { return settings.Key(o) == "student.integer" && !strings.HasSuffix(o, "=0") })
+}
+
 // best says what the run is to leave beside its student.
 func (c Config) best() recipe.Best {
 	return recipe.Best{
@@ -54,7 +60,9 @@ func (c Config) best() recipe.Best {
 
 // withinLimits finds the students that are small and fast enough, before any is downloaded, and refuses limits that none can meet. Without limits it returns nil.
 func (c Config) withinLimits(s *survey, classes int) ([]candidate, error) {
-	if !c.limited() || s.replaces || s.traits().Detected || s.start != nil && s.start.Patch > 0 { // see limitDetector; the recipe refuses a transformer
+	if c.MaxMilliseconds > 0 && c.inIntegers() {
+		return nil, usage.Errorf("--max-ms is a time on this machine, but a student for --integer is made for a chip; bound it with --flash and --ram, or leave out --integer")
+	} else if !c.limited() || s.replaces || s.traits().Detected || s.start != nil && s.start.Patch > 0 { // see limitDetector; the recipe refuses a transformer
 		return nil, nil
 	} else if c.Start == None {
 		return nil, usage.Errorf("--max-ms and --max-mb choose among pretrained networks; remove either them or --start-from none")

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"runtime/debug"
 	"slices"
+	"strings"
 
 	"pupil/internal/base/usage"
 	"pupil/internal/job"
@@ -17,7 +17,6 @@ import (
 	"pupil/internal/net/nn"
 	"pupil/internal/task"
 	"pupil/internal/teach"
-	"pupil/internal/teach/dryrun"
 )
 
 // This file compares the models that a run can deliver: its student and the faster forms of that, its teacher with a head, and a cascade of the two.
@@ -101,6 +100,9 @@ func (e *evaluation) chooseBest(ctx context.Context, final, measured *model.Mode
 		obstacle = cmp.Or(obstacle, fmt.Sprintf("that takes classes, and %d held-out images to set its threshold", cascade.LeastImages))
 		return usage.Errorf("the run cannot deliver a %s: %s; %s", v.Best, obstacle, others)
 	case v.Best != job.BestAuto:
+		if err := c.checkNamed(v.Best); err != nil {
+			return err
+		}
 		c.choice.Chosen, c.choice.Reason = v.Best, "it was asked for"
 	}
 	if c.choice.Goal != nil {
@@ -110,6 +112,18 @@ func (e *evaluation) chooseBest(ctx context.Context, final, measured *model.Mode
 		return fmt.Errorf("write %s: %w", wire.BestFolder, err)
 	}
 	return nil
+}
+
+// checkNamed refuses a model with the teacher in it that is beyond the limits. The student's own forms are the cheapest that the run has.
+func (c *contest) checkNamed(name string) error {
+	o := c.choice.Offer(name)
+	over := c.options.Exceeded(cascade.Cost{Milliseconds: o.Milliseconds, Megabytes: o.Megabytes})
+	if job.OfStudent(name) || over == "" {
+		return nil
+	}
+	flag, _, _ := strings.Cut(over, " ")
+	return usage.Errorf("the %s has %.1f MB and takes %.1f ms, which is beyond %s; for the best model within that, use `pupil eval RUN --best`, or lift it there with %s 0",
+		name, o.Megabytes, o.Milliseconds, over, flag)
 }
 
 // offer makes an offer of each model, and chooses one. The teacher counts only if the run is taught. obstacle is what undeliverable has said.
@@ -183,12 +197,7 @@ func (c *contest) compare(ctx context.Context, r *Report) (err error) {
 		return err
 	}
 	c.report("its speed")
-	delivered, err := model.NewModel(c.teacher.Network, c.teacher.State, c.deliveredConfig())
-	if err != nil {
-		return err
-	}
-	debug.FreeOSMemory() // The teacher's file is freed before its weights are packed once more.
-	cost, err := dryrun.CostOf(delivered)
+	cost, err := c.costOfTeacher()
 	if err != nil {
 		return err
 	}

@@ -82,9 +82,9 @@ func (c *contest) deliver(ctx context.Context) (err error) {
 
 // deliveredConfig is that of the teacher as a run delivers it. A transformer stays in int8 if the job has run it that way, since the planner has then found
 // that int8 hardly changes its features, and the head was fitted to those.
-func (c *contest) deliveredConfig() nn.ModelConfig {
-	config := c.teacher.Config
-	config.Int8 = c.teacher.Int8 && config.Transformer.Depth > 0
+func deliveredConfig(teacher *model.Model) nn.ModelConfig {
+	config := teacher.Config
+	config.Int8 = teacher.Int8 && config.Transformer.Depth > 0
 	return config
 }
 
@@ -95,7 +95,7 @@ func (c *contest) writeTeacher(ctx context.Context, to storage.Bucket, h *model.
 		metadata = map[string]string{"license": licence}
 	}
 	debug.FreeOSMemory() // saving and loading each take two copies of the weights
-	if err := nn.SaveFolder(ctx, to, c.teacher.Network, c.teacher.State, c.deliveredConfig(), metadata); err != nil {
+	if err := nn.SaveFolder(ctx, to, c.teacher.Network, c.teacher.State, deliveredConfig(c.teacher), metadata); err != nil {
 		return r, err
 	}
 	debug.FreeOSMemory()
@@ -121,7 +121,7 @@ func (c *contest) writeCascade(ctx context.Context, to storage.Bucket, h *model.
 		return err
 	}
 	r.Version, r.Student, r.Source = cascade.Version, c.final.Digest, c.job.Spec.Teacher.SHA256
-	if c.deliveredConfig().Int8 { // An update knows its teacher by the weights from before they were rounded.
+	if deliveredConfig(c.teacher).Int8 { // An update knows its teacher by the weights from before they were rounded.
 		if r.Original, err = model.Identify(r.Source, c.teacher); err != nil {
 			return err
 		}

@@ -1,6 +1,7 @@
 package evaluate
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -31,6 +32,14 @@ func (r *Run) Student() storage.Bucket { return storage.Prefix(r.Folder, wire.St
 func (r *Run) Conclude(ctx context.Context, c Config) (*Report, error) {
 	c.Run, c.Place, c.Brief = r.Folder, r.Place, c.Brief || r.Job.Spec.Evaluate.Brief
 	return Evaluate(ctx, r.Job, r.Student(), c)
+}
+
+// Limits returns those that the run was trained with.
+func (r *Run) Limits(ctx context.Context) (wire.Limits, error) {
+	h, err := learned.Read(ctx, r.Student())
+	l, v := wire.LimitsOf(h.Settings), r.Job.Spec.Evaluate
+	l.Milliseconds, l.Megabytes = cmp.Or(v.MaxMS, l.Milliseconds), cmp.Or(v.MaxMB, l.Megabytes)
+	return l, err
 }
 
 // Choice returns the models that the run has ended with, or nil if it had no choice.

@@ -17,6 +17,7 @@ type Adjustment struct {
 	Prior        string             // see Classifier.UsePrior; "": the classifier's own
 	TeacherShare *float64           // see Cascade.SetShare; nil: the stored one
 	MinRecall    confidence.Recalls // see Classifier.UseRecalls; nil: the classifier's default
+	Int8         bool               // The network is to run with --int8.
 }
 
 // Overrule lets a threshold for all tags or boxes, which may be nil, take the place of the model's default recalls.
@@ -34,6 +35,9 @@ func (a *Adjustment) Overrule(threshold *float64, t task.Task) error {
 
 // Apply adjusts a classifier, which may be nil.
 func (a Adjustment) Apply(classifier *Classifier) error {
+	if a.Int8 && classifier != nil && classifier.Confidence != nil && !classifier.Confidence.Int8 && a.wantsRecalls(classifier) {
+		return usage.Errorf("--int8 moves the scores that the recall rests on; leave it out, or measure them again with pupil calibrate --int8")
+	}
 	if a.Prior != "" && classifier == nil {
 		return usage.Errorf("--prior needs a classifier, and there is none; leave it out")
 	} else if a.Prior != "" {
@@ -51,6 +55,10 @@ func (a Adjustment) Apply(classifier *Classifier) error {
 		classifier.Cascade().SetShare(*share)
 	}
 	return a.useRecalls(classifier)
+}
+
+func (a Adjustment) wantsRecalls(c *Classifier) bool {
+	return len(a.MinRecall) > 0 || a.MinRecall == nil && len(c.Recalls()) > 0
 }
 
 func (a Adjustment) useRecalls(classifier *Classifier) error {

@@ -4,8 +4,11 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 
+	"pupil/internal/base/subset"
 	"pupil/internal/learn/confidence"
+	"pupil/internal/task"
 )
 
 // Calibrator measures the confidence of the classifier in a model's folder, on labelled images that it has not learned from.
@@ -67,6 +70,9 @@ func (x *Calibrator) Fit(wanted confidence.Recalls) (r *confidence.Record, c *Cl
 	if x.Images < LeastImages {
 		return nil, nil, fmt.Errorf("calibration needs at least %d labelled images that the classifier has not learned from, and got %d; label some new ones", LeastImages, x.Images)
 	}
+	if lacking := x.lacking(); lacking != "" {
+		return nil, nil, fmt.Errorf("all of these images are %.80q, so they cannot show how often that answer is wrong; add images of %s", x.all[0].Truth.Class, lacking)
+	}
 	if c = x.stored.Classifier; wanted != nil {
 		c.setRecalls(wanted)
 	}
@@ -76,9 +82,19 @@ func (x *Calibrator) Fit(wanted confidence.Recalls) (r *confidence.Record, c *Cl
 	} else if r, err = c.FitConfidence(x.all); err != nil {
 		return nil, nil, err
 	}
+	r.Int8 = x.stored.Model.Int8
 	if c.Confidence = r; c.Head != nil {
 		c.Head.Temper(r)
 		c = c.Head.Classifier()
 	}
 	return r, c, c.UseRecalls(nil)
+}
+
+// lacking names the other classes of the classifier if all images have the same one, and otherwise returns "".
+func (x *Calibrator) lacking() string {
+	const listed = 5
+	if len(x.all) == 0 || x.all[0].Truth.Class == "" || slices.ContainsFunc(x.all, func(l LabelledLogits) bool { return l.Truth.Class != x.all[0].Truth.Class }) {
+		return ""
+	}
+	return task.Some(subset.Without(x.stored.Classifier.Classes, []string{x.all[0].Truth.Class}), listed)
 }

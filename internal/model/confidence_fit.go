@@ -53,7 +53,7 @@ func (c *Classifier) FitConfidence(all []LabelledLogits) (r *confidence.Record, 
 	if err != nil {
 		return nil, err
 	}
-	r.Right, r.Wrong, r.Curves, r.Rows = found.Right, found.Wrong, found.Curves, c.rows(all, r)
+	r.Right, r.Wrong, r.Effect, r.Curves, r.Rows = found.Right, found.Wrong, found.Effect, found.Curves, c.rows(all, r)
 	for i := range r.Priors {
 		if p := &r.Priors[i]; p.Name == confidence.LabelPrior && p.Offsets != nil { // images from home say nothing about the answers at a site
 			if found, err = c.answersAt(all, r, p.Offsets); err != nil {

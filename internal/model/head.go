@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 
+	"pupil/internal/data/grouping"
 	"pupil/internal/data/images"
 	"pupil/internal/kernel/vector"
 	"pupil/internal/learn/confidence"
@@ -37,6 +38,7 @@ type Head struct {
 	Detector  *novelty.Detector // of images of something else; nil: there is none
 	Threshold *Threshold        // nil: there is none
 	Fitted    Known             // the images that it was fitted to; nil: not known
+	Groups    *grouping.Marks   // of those images; nil: they have none
 	Digest    string            // SHA-256 of its file; "": it was not loaded from one
 	Validated *float64          // accuracy by cross-validation of the images that it was fitted to; nil: not known
 	Faces     bool              // the images that it was fitted to were aligned faces
@@ -169,6 +171,10 @@ func (h *Head) Save(ctx context.Context, b storage.Bucket, key string) error {
 		}
 		metadata["threshold"] = string(text)
 	}
+	if h.Groups != nil {
+		text, _ := json.Marshal(h.Groups) // strings and integers cannot fail
+		metadata["groups"] = string(text)
+	}
 	tensors := []safetensors.Tensor{
 		safetensors.FromFloat32("weight", []int{len(h.Classes), h.Width}, h.Weights),
 		safetensors.FromFloat32("bias", []int{len(h.Classes)}, h.Bias),
@@ -298,6 +304,11 @@ func (h *Head) describe(f *safetensors.File) (err error) {
 		}
 		if err := h.Threshold.check(); err != nil {
 			return err
+		}
+	}
+	if text, ok := f.Metadata["groups"]; ok {
+		if err := json.Unmarshal([]byte(text), &h.Groups); err != nil {
+			return fmt.Errorf("its groups: %w", err)
 		}
 	}
 	if tensor, ok := f.Lookup(fittedTensor); ok {

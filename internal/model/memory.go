@@ -32,6 +32,7 @@ type Memory struct {
 
 	images []Known
 	copies []*duplicate.Set
+	groups []func(group string) bool
 }
 
 // AddHead adds the images that a head, which may be nil, was fitted to.
@@ -57,6 +58,14 @@ func (y *Memory) AddImages(f Features) {
 	y.Add(NewKnown(f.Sums), duplicate.NewSet(all))
 }
 
+// AddGroups adds the groups that a function recognises.
+func (y *Memory) AddGroups(has func(group string) bool) { y.groups = append(y.groups, has) }
+
+// HasGroup reports whether some images of a group have been learned.
+func (y *Memory) HasGroup(group string) bool {
+	return y != nil && group != "" && slices.ContainsFunc(y.groups, func(has func(string) bool) bool { return has(group) })
+}
+
 // Signs reports whether Has needs the signatures of images.
 func (y *Memory) Signs() bool {
 	return y != nil && slices.ContainsFunc(y.copies, func(s *duplicate.Set) bool { return s != nil })
@@ -71,6 +80,7 @@ func (y *Memory) Has(sum string, o Origin) bool {
 // Excluded counts the labelled images that a score leaves out.
 type Excluded struct {
 	Learned   int // they are in the Memory
+	Grouped   int // other images of their groups are
 	Predicted int // their labels are a model's answers
 }
 
@@ -79,6 +89,8 @@ func (x *Excluded) Admits(y *Memory, sum string, o Origin) bool {
 	switch {
 	case y.Has(sum, o):
 		x.Learned++
+	case y.HasGroup(o.Group):
+		x.Grouped++
 	case o.Predicted:
 		x.Predicted++
 	default:

@@ -158,7 +158,7 @@ func TestEvalAtARecall(t *testing.T) {
 	for _, flags := range [][]string{nil, {"--min-recall=Shirt=0.5"}} {
 		var r evaluation.Measured
 		testfile.JSON(t, []byte(printed(t, evalCommand(), append(flags, careful, "--test", images, "--json")...)), &r)
-		if recall, alarms := flagged(t, "Shirt", append(flags, careful, images)...); r.Recalls[0].Recall != recall || r.Recalls[0].FalseAlarms != alarms {
+		if recall, alarms := flagged(t, "Shirt", append(flags, careful, images)...); r.Recalls[0].Recall != recall || *r.Recalls[0].FalseAlarms != alarms {
 			t.Errorf("%v: predict finds %v with %v false alarms, and eval %+v", flags, recall, alarms, r.Recalls)
 		}
 	}

@@ -92,8 +92,8 @@ func evalCommand() *cobra.Command {
 	f.StringVar(&j.teacher, "teacher", "", "folder or URL of a teacher to compare with (default: the run's)")
 	config.BestFlag(f, &j.best.Best, "as --write, and replace RUN/best by the most accurate model within --max-ms and --max-mb, or else the cheapest\n"+
 		"within a point of the most accurate")
-	f.Float64Var(&j.best.MaxMS, "max-ms", 0, "with --best, the mean milliseconds that the model may take per image, on one core of this machine")
-	f.Float64Var(&j.best.MaxMB, "max-mb", 0, "with --best, the megabytes that its weights may take")
+	f.Float64Var(&j.best.MaxMS, "max-ms", 0, "with --best, the mean milliseconds that the model may take per image, on one core of this machine (default: the run's own)")
+	f.Float64Var(&j.best.MaxMB, "max-mb", 0, "with --best, the megabytes that its weights may take (default: the run's own)")
 	config.MinAccuracyFlag(f, &j.best.MinAccuracy, "with --best, take")
 	teacherShareFlag(f)
 	config.AddMinRecall(f, &j.minRecall, "the model's own, or else that of --against")
@@ -144,7 +144,9 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 		return err
 	}
 	if v := &run.Job.Spec.Evaluate; j.best.Best != "" {
-		v.Best, v.MaxMS, v.MaxMB, v.MinAccuracy = j.best.Best, j.best.MaxMS, j.best.MaxMB, j.best.MinAccuracy
+		if err := j.askForBest(cmd, run); err != nil {
+			return err
+		}
 		j.write, j.brief = true, j.brief || v.Brief
 	}
 	switch t := run.Job.Task; {
@@ -154,6 +156,22 @@ func (j *evalRequest) run(cmd *cobra.Command, from string) error {
 		return config.Usagef("--full compares classes, and the task of %s is %s; leave it out", from, t.Name())
 	}
 	return j.evaluate(cmd, run, from)
+}
+
+// askForBest puts the choice into a run's job. The limits and the accuracy that the run was trained with stay, unless the flags have others.
+func (j *evalRequest) askForBest(cmd *cobra.Command, run *evaluate.Run) error {
+	limits, err := run.Limits(cmd.Context())
+	v := &run.Job.Spec.Evaluate
+	own := func(flag string, given, trained float64) float64 {
+		if cmd.Flags().Changed(flag) || trained == 0 {
+			return given
+		}
+		j.runner.Note(fmt.Sprintf("keeping the run's --%s %g; --%[1]s 0 lifts it", flag, trained))
+		return trained
+	}
+	v.Best, v.MaxMS, v.MaxMB = j.best.Best, own("max-ms", j.best.MaxMS, limits.Milliseconds), own("max-mb", j.best.MaxMB, limits.Megabytes)
+	v.MinAccuracy = own("min-accuracy", j.best.MinAccuracy, v.MinAccuracy)
+	return err
 }
 
 func (j *evalRequest) checkBest() error {
@@ -232,8 +250,8 @@ func (j *evalRequest) evaluate(cmd *cobra.Command, run *evaluate.Run, from strin
 	if j.html != "" && !j.json {
 		fmt.Fprintf(cmd.OutOrStdout(), "\nwrote the report to %s\n", j.html)
 	}
-	if err == nil && report.Choice.Missed() {
-		return config.ErrShort
+	if err == nil && j.best.Best != "" {
+		return config.Short(report.Shortfall())
 	}
 	return err
 }

@@ -52,7 +52,7 @@ func TestMinRecall(t *testing.T) {
 			failsWith(t, fails(predictCommand(), model, checked, "--min-recall=Shirt=0.9"), "run pupil calibrate")
 			usual, _ := flagged(t, "Shirt", model, checked)
 			p := pointOf(t, model, checked, "--min-recall=Shirt=90%")
-			if recall, cost := flagged(t, "Shirt", model, checked); recall != 1 || usual == 1 || math.Abs(cost-p.FalseAlarms) > 1e-9 {
+			if recall, cost := flagged(t, "Shirt", model, checked); recall != 1 || usual == 1 || math.Abs(cost-*p.FalseAlarms) > 1e-9 {
 				t.Errorf("the recall went from %v to %v, at %v false alarms; it said %+v", usual, recall, cost, p)
 			}
 			if recall, _ := flagged(t, "Shirt", model, checked, "--min-recall=none"); math.Abs(recall-usual) > 0.04 {
@@ -158,7 +158,7 @@ func TestMinRecallOfATag(t *testing.T) {
 		return images
 	}
 	usual, p := count(), pointOf(t, model, checked, "--min-recall=light=0.9")
-	if got := count(); got["Shirt light"] != 30 || usual["Shirt light"] == 30 || got["Shirt top"] != usual["Shirt top"] || float64(got["Coat light"])/30 != p.FalseAlarms {
+	if got := count(); got["Shirt light"] != 30 || usual["Shirt light"] == 30 || got["Shirt top"] != usual["Shirt top"] || float64(got["Coat light"])/30 != *p.FalseAlarms {
 		t.Errorf("the tags went from %v to %v; it said %+v", usual, got, p)
 	}
 	if got := count("--threshold=0.5"); got["Shirt light"] != got["Shirt top"] {
@@ -190,7 +190,7 @@ func TestMinRecallOfBoxes(t *testing.T) {
 	usual := leaves()
 	labelled := leaves(fmt.Sprint("--threshold=", usual[len(usual)/2]), "--yolo", filepath.Join(photos, "labels"))
 	p := pointOf(t, model, photos, "--min-recall=leaf=0.7")
-	if got := len(leaves()); 10*got < 7*len(labelled) || got > len(labelled) || !p.PerImage || p.FalseAlarms != 0 {
+	if got := len(leaves()); 10*got < 7*len(labelled) || got > len(labelled) || !p.PerImage || *p.FalseAlarms != 0 {
 		t.Errorf("for %d objects it gave %d boxes, and now %d; it said %+v", len(labelled), len(usual), got, p)
 	}
 }

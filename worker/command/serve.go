@@ -20,7 +20,6 @@ var followEvery = 2 * time.Second
 type service struct {
 	words   wording
 	options modelserver.Options
-	int8    bool
 }
 
 func serveCommand() *cobra.Command {
@@ -69,7 +68,7 @@ func serveCommand() *cobra.Command {
 	f.Lookup("private").Hidden = true
 	f.IntVar(&c.Threads, "threads", c.Threads, "number of batches to compute in parallel")
 	f.IntVar(&c.Batch, "batch", c.Batch, "maximum images per batch")
-	f.BoolVar(&s.int8, "int8", false, int8Help)
+	f.BoolVar(&s.options.Int8, "int8", false, int8Help)
 	f.DurationVar(&c.Delay, "delay", c.Delay, "how long an image waits for others to fill its batch")
 	f.IntVar(&c.Requests, "max-requests", c.Requests, "maximum concurrent requests; further ones get status 429")
 	f.IntVar(&c.Images, "max-images", c.Images, "maximum images per request")
@@ -107,7 +106,7 @@ func (s *service) run(cmd *cobra.Command, from string) error {
 	if err != nil {
 		return err
 	}
-	m.Int8 = s.int8
+	m.Int8 = s.options.Int8
 	out := cmd.OutOrStdout()
 	if o.Config.Private { // its parent reads only one stream
 		out = cmd.ErrOrStderr()

@@ -104,7 +104,7 @@ type past struct {
 	rule     string // that gave the training images of the last such student their groups; "": none has any
 }
 
-// student is a model that Pupil has trained.
+// student is a model that Pupil has trained, or fitted a head to.
 type student struct {
 	name string
 	learned.Groups
@@ -113,39 +113,31 @@ type student struct {
 func pastOf(ctx context.Context, entrants []*Entrant) (*past, error) {
 	p := &past{}
 	for _, e := range entrants {
+		var head *model.Head
 		if e.predictor != nil {
-			p.AddHead(e.predictor.Classifier.Head)
+			head = e.predictor.Classifier.Head
 		}
-		if err := learned.Remember(ctx, &p.Memory, e.Model); err != nil {
+		p.AddHead(head)
+		groups, err := learned.GroupsOf(ctx, e.Model, head)
+		if err := cmp.Or(err, learned.Remember(ctx, &p.Memory, e.Model)); err != nil {
 			return nil, fmt.Errorf("%s: %w", e.Name, err)
-		} else if e.Model.Config.Provenance == nil {
-			continue
+		} else if e.Model.Config.Provenance != nil || groups.Rule() != "" {
+			p.students, p.rule = append(p.students, student{e.Name, groups}), cmp.Or(groups.Rule(), p.rule)
 		}
-		groups, err := learned.GroupsOf(ctx, e.Model)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", e.Name, err)
-		}
-		p.students, p.rule = append(p.students, student{e.Name, groups}), cmp.Or(groups.Rule(), p.rule)
 	}
 	return p, nil
 }
 
-// groups returns those that the students have learned by a rule, and the names of the students of which that is not known.
-func (p *past) groups(ctx context.Context, rule string) (known map[string]bool, unknown []string, err error) {
-	known = map[string]bool{}
+// addGroups remembers those that the students have learned by a rule, and returns the names of the students of which that is not known.
+func (p *past) addGroups(ctx context.Context, rule string) (unknown []string, err error) {
 	for _, s := range p.students {
-		groups, err := s.By(ctx, rule)
-		if err != nil {
-			return nil, nil, fmt.Errorf("the images of %s: %w", s.name, err)
-		}
-		for _, group := range groups {
-			known[group] = true
-		}
-		if len(groups) == 0 {
+		if known, err := s.Remember(ctx, &p.Memory, rule); err != nil {
+			return nil, fmt.Errorf("the images of %s: %w", s.name, err)
+		} else if !known {
 			unknown = append(unknown, s.name)
 		}
 	}
-	return known, unknown, nil
+	return unknown, nil
 }
 
 // candidate is a labelled test image.
@@ -183,12 +175,13 @@ func (t *Trial) sift(ctx context.Context, test *testSet, p *past, rule string, c
 	if err != nil {
 		return err
 	}
-	groups, unknown, err := p.groups(ctx, rule)
+	unknown, err := p.addGroups(ctx, rule)
 	if err != nil {
 		return err
 	}
+	groups := map[string]bool{}
 	for _, c := range all {
-		groups[c.Group] = c.Group != "" && (groups[c.Group] || c.learned)
+		groups[c.Group] = c.Group != "" && (groups[c.Group] || c.learned || p.HasGroup(c.Group))
 	}
 	strange, names := test.strange(classes), map[string]bool{}
 	for _, c := range all {
@@ -209,7 +202,7 @@ func (t *Trial) sift(ctx context.Context, test *testSet, p *past, rule string, c
 		return t.noneLeft(test.LeftOut)
 	}
 	if unknown != nil && slices.ContainsFunc(all, func(c *candidate) bool { return c.Group != "" }) {
-		t.Note(fmt.Sprintf("it is not known which groups %s has learned, since only a run's own packed images say so; if some are among these, its score is too high",
+		t.Note(fmt.Sprintf("it is not known which of these groups %s has learned; if some are among these, its score is too high",
 			strings.Join(unknown, " or ")))
 	}
 	inference.SayExcluded(t.Say, &p.Memory, model.Excluded{}, len(names)) // The result has the counts.

@@ -2,7 +2,6 @@ package heads
 
 import (
 	"context"
-	"errors"
 	"strings"
 
 	"pupil/internal/base/plural"
@@ -45,7 +44,7 @@ func Calibrate(ctx context.Context, r *inference.Runner, m *model.Model, inputs 
 		}
 		return &Calibration{Points: p.Classifier.Points()}, m.SaveRecalls(ctx, &stored, o.MinRecall)
 	}
-	set, familiar, err := openNew(ctx, r, p, inputs, o.Groups)
+	set, err := openNew(ctx, r, p, inputs, o.Groups)
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +53,7 @@ func Calibrate(ctx context.Context, r *inference.Runner, m *model.Model, inputs 
 		return nil, err
 	}
 	x := model.NewCalibrator(p)
-	if err := feed(ctx, r, x.Predictor, set, familiar, x); err != nil {
+	if err := feed(ctx, r, x.Predictor, set, x); err != nil {
 		return nil, err
 	}
 	c := &Calibration{Images: x.Images, Before: x.Before.Record()}
@@ -62,43 +61,26 @@ func Calibrate(ctx context.Context, r *inference.Runner, m *model.Model, inputs 
 	return c, err
 }
 
-// openNew opens the images that are to calibrate a predictor, and returns the groups that it has learned. Their images would make it look too good.
-func openNew(ctx context.Context, r *inference.Runner, p *model.Predictor, inputs []string, rule string) (*images.Set, map[string]bool, error) {
-	trained, err := learned.GroupsOf(ctx, p.Model)
-	if err != nil {
-		return nil, nil, err
-	}
+// openNew opens the images that are to calibrate a predictor, in their groups.
+func openNew(ctx context.Context, r *inference.Runner, p *model.Predictor, inputs []string, rule string) (*images.Set, error) {
 	o, labels := inference.EveryImage(p.Task().Traits().ByClass), r.Labels
 	o.Known, labels.Task = p.Classifier.Classes, p.Task().Name()
-	set, rule, err := r.OpenGrouped(ctx, inputs, labels, o, rule, trained.Rule())
-	if err != nil {
-		return nil, nil, err
-	}
-	groups, err := trained.By(ctx, rule)
-	if err != nil {
-		return nil, nil, errors.Join(err, set.Close())
-	}
-	familiar := map[string]bool{}
-	for _, group := range groups {
-		familiar[group] = group != ""
-	}
-	return set, familiar, nil
+	set, _, err := r.OpenGrouped(ctx, inputs, labels, o, rule, learned.Grouped(ctx, p.Model, p.Classifier.Head)())
+	return set, err
 }
 
 // feed adds each image that can judge the predictor, once, and says what it leaves out.
-func feed(ctx context.Context, r *inference.Runner, p *model.Predictor, set *images.Set, familiar map[string]bool, x *model.Calibrator) error {
+func feed(ctx context.Context, r *inference.Runner, p *model.Predictor, set *images.Set, x *model.Calibrator) error {
 	var err error
-	if p.Memory, err = learned.MemoryOf(ctx, p.Model, p.Classifier.Head); err != nil {
+	if p.Memory, err = learned.MemoryOf(ctx, p.Model, p.Classifier.Head, set.GroupRule()); err != nil {
 		return err
 	} else if p.Memory.Incomplete {
 		r.Note("the student has no full record of the images that it has learned; make sure that none of them is among these")
 	}
-	copies, grouped, seen := 0, 0, map[string]bool{}
+	copies, seen := 0, map[string]bool{}
 	s, err := r.Score(ctx, p, set, model.StreamConfig{}, func(a model.Answer) error {
 		switch {
 		case a.Truth == task.Truth{}:
-		case familiar[a.Truth.Group]:
-			grouped++
 		case seen[a.Sum]:
 			copies++
 		default:
@@ -107,11 +89,11 @@ func feed(ctx context.Context, r *inference.Runner, p *model.Predictor, set *ima
 		}
 		return nil
 	})
-	unlabelled := s.Answered - s.Scored - s.Learned - s.Predicted
+	unlabelled := s.Answered - s.Scored - s.Learned - s.Grouped - s.Predicted
 	var left inference.Remarks
 	left.Add(unlabelled, "%s without a label that the classifier knows", plural.Count(unlabelled, "image"))
 	left.Add(s.Learned, "%s that the classifier has learned from", plural.Count(s.Learned, "image"))
-	left.Add(grouped, "%s of groups that it has learned (--groups none keeps them)", plural.Count(grouped, "image"))
+	left.Add(s.Grouped, "%s of groups that it has learned (--groups none keeps them)", plural.Count(s.Grouped, "image"))
 	left.Add(s.Predicted, "%s with predicted labels (if you have checked them all, pass --assume checked)", plural.Count(s.Predicted, "image"))
 	left.Add(copies, "%s", plural.Count(copies, "duplicate"))
 	if left != nil {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
 	"pupil/internal/base/usage"
@@ -73,7 +74,7 @@ func Fit(ctx context.Context, r *inference.Runner, m *model.Model, inputs []stri
 	if out.Task, err = tasks.Find(set.Task); err != nil {
 		return nil, usage.Mark(err)
 	}
-	c := FitConfig{Probe: o.Probe, Holdout: o.Holdout, Threads: r.Threads, Stream: r.Aside()}
+	c := FitConfig{Probe: o.Probe, Holdout: o.Holdout, Groups: set.GroupRule(), Threads: r.Threads, Stream: r.Aside()}
 	if c.Task, _ = out.Task.(task.Targeted); out.Task.Traits().ByClass {
 		err = f.collectClasses(ctx, m, set, printed, out)
 	} else {
@@ -87,8 +88,12 @@ func Fit(ctx context.Context, r *inference.Runner, m *model.Model, inputs []stri
 	} else if err != nil {
 		return nil, err
 	}
-	out.Head.Faces = r.Faces.Expects(m, nil)
-	if out.Kept = out.Rival.Better() && !o.Replace && o.Out == ""; !out.Kept && !o.Replace {
+	if out.Kept = out.Rival.Better() && !o.Replace && o.Out == ""; !out.Kept {
+		if err := f.carryRecalls(ctx, m, out.Judged); err != nil {
+			return nil, err
+		}
+	}
+	if out.Head.Faces = r.Faces.Expects(m, nil); !out.Kept && !o.Replace {
 		if err := place.checkReplaceable(ctx, out); err != nil {
 			return nil, err
 		}
@@ -97,6 +102,29 @@ func Fit(ctx context.Context, r *inference.Runner, m *model.Model, inputs []stri
 		return out, nil
 	}
 	return out, place.save(ctx, out.Head)
+}
+
+// carryRecalls holds a new head to the recalls that the model's present classifier has for its classes. Only with Replace may it do without them.
+func (f *fitting) carryRecalls(ctx context.Context, m *model.Model, j *Judged) error {
+	present, err := m.Present(ctx)
+	if err != nil || present == nil {
+		return err
+	}
+	wanted := present.Recalls().Of(j.Head.Classes)
+	if len(wanted) == 0 {
+		return nil
+	}
+	flag := "--min-recall " + plain.Text(wanted.String())
+	points, err := j.keepRecalls(wanted)
+	if err != nil && !f.Replace {
+		return usage.Errorf("the model has %s, which a new head cannot keep: %v; give more images, or pass --replace and set the recall again with pupil calibrate", flag, err)
+	} else if err != nil {
+		f.runner.Say("warning: the new head does not have " + flag + "; set it again with pupil calibrate")
+	}
+	for _, p := range points {
+		f.runner.Say("the head keeps the model's recall: " + p.Text())
+	}
+	return nil
 }
 
 // open finds the images with their labels. Unless the user has named a task it reads classes, or else the labels that are plainly for another task.

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"pupil/internal/base/subset"
+	"pupil/internal/data/grouping"
 	"pupil/internal/data/images"
 	"pupil/internal/job/learned"
 	"pupil/internal/learn/confidence"
@@ -21,6 +22,7 @@ type FitConfig struct {
 	Task    task.Targeted     // nil: the labels are classes
 	Probe   model.ProbeConfig // for classes; a C of 0 is chosen by cross-validation
 	Holdout float64           // share of each class by which the head is judged; 0: none
+	Groups  string            // the rule that has given the images their groups
 	Threads int
 	Stream  model.StreamConfig // how the held-out images of the student's run are computed, if they are needed
 }
@@ -35,7 +37,7 @@ const (
 type Judged struct {
 	Head *model.Head // fitted to all images
 
-	Seen *int  // how many of the images the student was trained on, with copies of such; nil: not known
+	Seen *int  // how many of the images the student was trained on, with copies of such and others of their groups; nil: not known
 	Why  error // why Seen is nil
 
 	Predicted int // how many of the others have predicted labels, and so cannot judge the head either
@@ -53,6 +55,7 @@ type Judged struct {
 
 	Score task.Score // on Held: for classes that of the Guesses, and otherwise by cross-validation
 
+	measured *model.Head                           // that was fitted without Held, and so has scores to set a recall by; nil: there is none
 	memory   *model.Memory                         // of the student
 	fresh    []int                                 // the images that can judge the head
 	validate func(held []int) (task.Scorer, error) // scores some images of Held, each by a head that was fitted without it
@@ -76,13 +79,13 @@ func FitTo(ctx context.Context, m *model.Model, f model.Features, names []string
 		return nil, err
 	}
 	out := &Judged{C: c.Probe.C, Why: err}
-	if out.memory, err = learned.MemoryOf(ctx, m, nil); err != nil {
+	if out.memory, err = learned.MemoryOf(ctx, m, nil, c.Groups); err != nil {
 		return nil, err
 	}
 	var excluded model.Excluded
 	out.fresh = excluded.Admitted(out.memory, f)
 	if out.Predicted = excluded.Predicted; training != nil {
-		out.Seen = &excluded.Learned
+		out.Seen = new(excluded.Learned + excluded.Grouped)
 	}
 	switch {
 	case c.Task != nil:
@@ -95,6 +98,11 @@ func FitTo(ctx context.Context, m *model.Model, f model.Features, names []string
 	if err != nil {
 		return nil, err
 	}
+	var groups []string
+	for _, o := range f.Origins {
+		groups = append(groups, o.Group)
+	}
+	out.Head.Groups = grouping.Mark(c.Groups, groups)
 	return out, out.compare(ctx, m, names)
 }
 
@@ -121,6 +129,7 @@ func (o *Judged) classify(ctx context.Context, m *model.Model, f model.Features,
 			return err
 		}
 		h.Temper(record)
+		o.measured = h
 		o.Guesses, o.merit = judged.Classifier.Guesses(o.Held), func(s task.Score) float64 { return s.Value }
 		o.validate = func(held []int) (task.Scorer, error) { return judged.Score(o.Held.Pick(held).Results(classes), nil) }
 		scorer, err := o.validate(subset.All(len(o.Held.Labels)))
@@ -265,4 +274,19 @@ func (o *Judged) compare(ctx context.Context, m *model.Model, names []string) er
 		o.Present, o.New, o.Rival = &was, &is, &Comparison{Present: o.merit(was), New: o.merit(is), Images: len(held)}
 	}
 	return nil
+}
+
+// keepRecalls gives the new head some recalls, and returns what they cost. Only a head that has not learned the held-out images can promise one, so that takes
+// the place of the Head.
+func (o *Judged) keepRecalls(wanted confidence.Recalls) ([]confidence.Point, error) {
+	h := o.measured
+	if h == nil || h.Confidence == nil {
+		return nil, errors.New("no held-out images can set its threshold")
+	}
+	h.Detector, h.Groups, h.Confidence.MinRecall = o.Head.Detector, o.Head.Groups, wanted
+	points, err := h.Classifier().PointsAt(wanted)
+	if err == nil {
+		o.Head = h
+	}
+	return points, err
 }

@@ -47,6 +47,7 @@ func Run(ctx context.Context, r *inference.Runner, m *model.Model, inputs []stri
 	if err := cmp.Or(o.Suit(t), o.Saving.check(t, inputs), p.Overrule(o.Threshold, t)); err != nil {
 		return err
 	}
+	p.Choice.Int8 = r.Int8
 	if err := r.Adjust(p.predictor, p.Choice); err != nil {
 		return err
 	}

@@ -102,7 +102,7 @@ func reachPrecision(r *confidence.Record, precision float64) (least float64, evi
 			"confident answers without a mistake; ask for less, or give more labelled images to pupil calibrate", precision, plural.Count(r.Answers(), "answer"),
 			math.Floor(1000*cut.Precision())/1000, 100*float64(cut.Answers)/float64(r.Answers()), math.Ceil(precision/(1-precision)-1e-6))
 	}
-	low, high := confidence.Interval(float64(cut.Right)/float64(cut.Answers), cut.Answers)
+	low, high := r.Interval(cut)
 	return cut.Confidence, fmt.Sprintf("on held-out images, %d of %d answers were that sure, and %d of these were right; "+
 		"for similar images of known classes, expect a precision of %.1f to %.1f%%",
 		cut.Answers, r.Answers(), cut.Right, 100*low, 100*high), nil

@@ -65,14 +65,16 @@ func RunWith(ctx context.Context, r *inference.Runner, m *model.Model, inputs []
 type predictorSource struct{ run *run }
 
 func (s predictorSource) Open(ctx context.Context, args []string) (*images.Set, error) {
-	return s.run.OpenFor(ctx, s.run.predictor.Task(), s.run.predictor.Classifier.Classes, args, s.run.Labels)
+	p, labels := s.run.predictor, s.run.Labels
+	labels.Trained = learned.Grouped(ctx, p.Model, p.Classifier.Head)
+	return s.run.OpenFor(ctx, p.Task(), p.Classifier.Classes, args, labels)
 }
 
 func (s predictorSource) Images(ctx context.Context, set *images.Set, c model.StreamConfig, take func(model.Result, task.Prediction) error) error {
 	p := s.run
 	if set.MayHaveLabels() {
 		var err error
-		if p.predictor.Memory, err = learned.MemoryOf(ctx, p.model, p.predictor.Classifier.Head); err != nil {
+		if p.predictor.Memory, err = learned.MemoryOf(ctx, p.model, p.predictor.Classifier.Head, set.GroupRule()); err != nil {
 			return err
 		}
 	}

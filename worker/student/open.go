@@ -100,7 +100,7 @@ func open(ctx context.Context, name string, folder storage.Bucket, file string, 
 
 // adjust opens the classifier, and applies the options and the stored defaults in the order of pupil predict.
 func (m *Model) adjust(ctx context.Context, o options) error {
-	m.network.Int8, m.network.MaxPixels = o.int8, o.maxPixels
+	m.network.Int8, m.network.MaxPixels = o.Int8, o.maxPixels
 	if o.size != nil {
 		if err := m.network.Resize(*o.size); err != nil {
 			return fmt.Errorf("--size: %w", err)

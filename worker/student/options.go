@@ -19,7 +19,7 @@ type options struct {
 	model.Limits
 	threads, maxPixels int
 	size               *int
-	int8, aligned      bool
+	aligned            bool
 	finder             []byte
 }
 
@@ -37,7 +37,7 @@ func (o *options) check() error {
 func Threads(n int) Option { return func(o *options) { o.threads = n } }
 
 // Int8 computes in int8 and int16, which is faster on most Intel and AMD processors, and changes the answers a little.
-func Int8() Option { return func(o *options) { o.int8 = true } }
+func Int8() Option { return func(o *options) { o.Int8 = true } }
 
 // Size sets the side of the network's input in pixels. For masks and boxes it is the shorter side. The default is that of training.
 func Size(pixels int) Option { return func(o *options) { o.size = &pixels } }

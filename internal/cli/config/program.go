@@ -140,8 +140,16 @@ var ErrCancelled = errors.New("--keep-cancelled leaves it so; to continue it, re
 // ErrWorse ends a comparison that has found the new model worse, so that a script can tell this from a failure.
 var ErrWorse = errors.New("the new model is worse")
 
-// ErrShort ends a command that has delivered a model without the accuracy that was asked for.
-var ErrShort = errors.New("the model was delivered, but the held-out images do not show that it has --min-accuracy")
+// ErrShort ends a command that has delivered a model without the accuracy that was asked for, or beyond a limit.
+var ErrShort = errors.New("the model was delivered")
+
+// Short returns an ErrShort that says how a model falls short, or nil for "".
+func Short(shortfall string) error {
+	if shortfall == "" {
+		return nil
+	}
+	return fmt.Errorf("%w, but %s", ErrShort, shortfall)
+}
 
 var escaped = regexp.MustCompile(`file://(/\S*%[0-9A-F]{2}\S*)`)
 

@@ -35,6 +35,7 @@ type Options struct {
 	Test       bool              // of several splits, take the one to measure with
 	Known      []string          // a model's classes, whose spelling replaces that of the labels
 	Groups     *string           // the rule of intake.UseGroups; nil: they are detected in silence, for the margin of a score
+	Trained    func() string     // without Groups, the rule of a model's own images, which goes before that; may be nil
 }
 
 // OpenLabelled is Open with the classes that intake.OpenParts finds in folders and archives. Unless the options ask for all images, only one
@@ -91,10 +92,15 @@ func (r *reader) open(ctx context.Context, arg string) (images.Part, error) {
 		if err := intake.UseGroups(ctx, parts, *r.Groups, r.Options.Options, r.Say); err != nil {
 			return images.Part{}, err
 		}
-	} else if len(parts[0].Classes) > 0 || targeted {
+	} else if (len(parts[0].Classes) > 0 || targeted) && !r.groupAsTrained(ctx, parts) {
 		intake.DetectGroups(ctx, parts, r.Options.Options, func(string) {})
 	}
 	return sourcePart(arg, r.choose(parts), r.Say)
+}
+
+// groupAsTrained reports whether the rule of the model's own images has given these their groups.
+func (r *reader) groupAsTrained(ctx context.Context, parts dataset.Parts) bool {
+	return r.Trained != nil && r.Trained() != "" && intake.FindGroups(ctx, parts, r.Trained(), r.Options.Options) == nil
 }
 
 // choose picks train, or for a test the last split that has labels.

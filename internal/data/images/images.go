@@ -62,6 +62,14 @@ type Set struct {
 	parts []Part
 }
 
+// GroupRule returns the rule that has given the images their groups, or "" if they have none or are packed with theirs.
+func (s *Set) GroupRule() (rule string) {
+	for _, part := range s.Opened {
+		rule = cmp.Or(rule, part.Groups)
+	}
+	return rule
+}
+
 // Stdin is the Name of the Part on standard input.
 const Stdin = "standard input"
 

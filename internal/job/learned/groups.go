@@ -4,32 +4,54 @@ import (
 	"context"
 
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/grouping"
 	"pupil/internal/data/source"
 	"pupil/internal/model"
 )
 
-// Groups are the patients, parts or days that a student has learned. Only its run's packed images know them, so that a student which is handed on
-// names nobody.
-type Groups struct{ datasets []*dataset.Dataset }
+// Groups are the patients, parts or days that a model has learned. Only its run's packed images name them, so that a model which is handed on names nobody.
+// A head, and a student that has left its run, have only their marks.
+type Groups struct {
+	datasets []*dataset.Dataset
+	marks    []*grouping.Marks
+}
 
-// GroupsOf returns those of a model. There are none unless its run's images are within reach.
-func GroupsOf(ctx context.Context, m *model.Model) (g Groups, err error) {
-	if m.Config.Provenance != nil {
-		g.datasets, err = OwnImages(ctx, m.Folder)
+// GroupsOf returns those of a model and a head, which may be nil.
+func GroupsOf(ctx context.Context, m *model.Model, h *model.Head) (g Groups, err error) {
+	if h != nil && h.Groups != nil {
+		g.marks = append(g.marks, h.Groups)
 	}
+	if m.Config.Provenance == nil || m.Folder == nil {
+		return g, nil
+	}
+	if g.datasets, err = OwnImages(ctx, m.Folder); g.datasets != nil || err != nil {
+		return g, err
+	}
+	history, err := HistoryOf(ctx, m)
+	g.marks = append(g.marks, history.Groups...)
 	return g, err
 }
 
-// Rule is the one that gave the training images their groups; "": they have none.
+// Rule is the one that gave the images that it has learned last their groups; "": they have none.
 func (g Groups) Rule() string {
-	if g.datasets == nil {
-		return ""
+	switch {
+	case g.marks != nil:
+		return g.marks[0].Rule
+	case g.datasets != nil:
+		return g.datasets[0].Manifest().Groups
 	}
-	return g.datasets[0].Manifest().Groups
+	return ""
 }
 
-// By returns the group of each training image by a rule, which may be another than its own. It returns nil if the images' names do not tell them.
-func (g Groups) By(ctx context.Context, rule string) (all []string, err error) {
+// Remember adds the groups by a rule, which may be another than their own, to a memory. It reports whether it knows any by that rule.
+func (g Groups) Remember(ctx context.Context, y *model.Memory, rule string) (known bool, err error) {
+	for _, marks := range g.marks {
+		if rule == "" || rule == marks.Rule {
+			y.AddGroups(marks.Has)
+			known = true
+		}
+	}
+	named := map[string]bool{}
 	for _, d := range g.datasets {
 		var groups []string
 		if rule == "" || rule == d.Manifest().Groups {
@@ -38,9 +60,12 @@ func (g Groups) By(ctx context.Context, rule string) (all []string, err error) {
 			groups, _ = source.MatchGroups(groups, rule) // The rule may be a column.
 		}
 		if err != nil {
-			return nil, err
+			return false, err
 		}
-		all = append(all, groups...)
+		for _, group := range groups {
+			named[group] = true
+		}
 	}
-	return all, nil
+	y.AddGroups(func(group string) bool { return named[group] })
+	return known || len(named) > 0, nil
 }

@@ -11,6 +11,7 @@ import (
 
 	"pupil/internal/base/schema"
 	"pupil/internal/data/dataset"
+	"pupil/internal/data/grouping"
 	"pupil/internal/job"
 	"pupil/internal/job/wire"
 	"pupil/internal/zoo/hubref"
@@ -36,6 +37,8 @@ type History struct {
 	Classes    []string `json:"classes,omitempty"`    // of its own training images
 	Incomplete bool     `json:"incomplete,omitempty"` // it has also learned images of which there is no record
 	Images     Images   `json:"images"`               // as they were packed, the larger files that some were made from, and known copies
+
+	Groups []*grouping.Marks `json:"groups,omitempty"` // of each dataset that it has learned itself
 }
 
 type stored struct {
@@ -51,6 +54,8 @@ func Decode(data []byte) (History, error) {
 	}
 	if s.Images == nil {
 		return History{}, errors.New("it has no images")
+	} else if slices.Contains(s.Groups, nil) {
+		return History{}, errors.New("its groups have a null")
 	}
 	return s.History, nil
 }
@@ -72,6 +77,13 @@ func (h History) With(ctx context.Context, d *dataset.Dataset) (History, error) 
 	}
 	copies, err := d.Copies(ctx)
 	h.Images = h.Images.With(NewImages(append(sums, copies...)))
+	if err != nil || d.Manifest().Groups == "" {
+		return h, err
+	}
+	groups, err := d.Groups(ctx)
+	if marks := grouping.Mark(d.Manifest().Groups, groups); marks != nil {
+		h.Groups = append(slices.Clip(h.Groups), marks)
+	}
 	return h, err
 }
 

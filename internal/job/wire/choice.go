@@ -76,6 +76,9 @@ func (c *Choice) Offer(model string) *Offer {
 	return nil
 }
 
+// Cost returns the offer's size and its mean time.
+func (o Offer) Cost() Cost { return Cost{Megabytes: o.Megabytes, Milliseconds: o.Milliseconds} }
+
 // Table has a line for each model.
 func (c *Choice) Table() string {
 	var out strings.Builder

@@ -61,8 +61,8 @@ func (o Options) Both(share float64) Cost {
 	return Cost{o.Student.Milliseconds + share*o.Teacher.Milliseconds, o.Student.Megabytes + o.Teacher.Megabytes}
 }
 
-// exceeded names the limit that a cost is above, or returns "".
-func (o Options) exceeded(c Cost) string {
+// Exceeded names the limit that a cost is above, or returns "".
+func (o Options) Exceeded(c Cost) string {
 	if limit := o.Limit.Megabytes; limit > 0 && c.Megabytes > limit {
 		return fmt.Sprintf("--max-mb %g", limit)
 	} else if limit := o.Limit.Milliseconds; limit > 0 && c.Milliseconds > limit {
@@ -79,10 +79,10 @@ func (o Options) Choose() (model, reason string) {
 	if o.Curve != nil {
 		both, gain = o.Both(o.Curve.Gaps.Share(o.Threshold())), o.Curve.Gain(o.Threshold())
 	}
-	switch over := o.exceeded(o.Teacher); {
+	switch over := o.Exceeded(o.Teacher); {
 	case o.Lead != nil && *o.Lead <= Point:
 		return Student, "the held-out images do not show that its teacher is clearly better"
-	case over != "" && gain > Point && o.exceeded(both) == "":
+	case over != "" && gain > Point && o.Exceeded(both) == "":
 		return Cascade, "it is the most accurate model within " + over
 	case over != "":
 		return Student, "no model that is clearly more accurate is within " + over
@@ -106,7 +106,7 @@ type Candidate struct {
 
 // WithoutTeacher is Choose among the student and its faster forms, which come in the order of falling accuracy. A limit asks for the most accurate model.
 func (o Options) WithoutTeacher(forms []Candidate) (model, reason string) {
-	switch over, allowed := o.exceeded(o.Student), o.allowed(forms); {
+	switch over, allowed := o.Exceeded(o.Student), o.allowed(forms); {
 	case o.Limit == Cost{} && slices.ContainsFunc(forms, func(c Candidate) bool { return c.Model == Quick }):
 		return Quick, QuickReason
 	case o.Limit == Cost{}:
@@ -115,7 +115,7 @@ func (o Options) WithoutTeacher(forms []Candidate) (model, reason string) {
 		return Student, "no model that is clearly more accurate is within the limits"
 	case len(allowed) > 0:
 		return allowed[0].Model, "it is the most accurate model within " + over
-	case o.exceeded(Cost{Megabytes: o.Student.Megabytes}) != "":
+	case o.Exceeded(Cost{Megabytes: o.Student.Megabytes}) != "":
 		return Student, "no model is within " + over + ", and none is smaller"
 	default:
 		return slices.MinFunc(forms, byTime).Model, "no model is within " + over + ", and it comes nearest"
@@ -135,7 +135,7 @@ func (o Options) Reaching(all []Candidate, score float64) (model string, reached
 }
 
 func (o Options) allowed(all []Candidate) []Candidate {
-	return slices.DeleteFunc(slices.Clone(all), func(c Candidate) bool { return o.exceeded(c.Cost) != "" })
+	return slices.DeleteFunc(slices.Clone(all), func(c Candidate) bool { return o.Exceeded(c.Cost) != "" })
 }
 
 func byTime(a, b Candidate) int { return cmp.Compare(a.Milliseconds, b.Milliseconds) }

@@ -11,8 +11,10 @@ type Record struct {
 	Temperature float64 `json:"temperature,omitempty"` // divides the logits; 0: they stay
 
 	// The confidences of the right and the wrong answers, at that temperature. There are none if it is only an estimate.
-	Right []float64 `json:"right,omitempty"`
-	Wrong []float64 `json:"wrong,omitempty"`
+	Right  []float64 `json:"right,omitempty"`
+	Wrong  []float64 `json:"wrong,omitempty"`
+	Effect float64   `json:"effect,omitempty"` // of their groups, as in Groups; 0: they are independent
+	Int8   bool      `json:"int8,omitempty"`   // The network has given them with --int8.
 
 	// Of a classifier for classes:
 	Evidence bool      `json:"evidence,omitempty"` // its logits hold only the evidence, as if all classes were equally frequent
@@ -55,6 +57,11 @@ type Cut struct {
 // Precision is the share of new answers that can be expected to be right. It assumes one more mistake than was seen, which makes up for choosing
 // the cut on the same answers. So 99% takes at least 99 of them.
 func (c Cut) Precision() float64 { return float64(c.Right) / float64(c.Answers+1) }
+
+// Interval is that of the share of right answers among those that reach a cut. It counts groups.
+func (r *Record) Interval(c Cut) (low, high float64) {
+	return Interval(float64(c.Right)/float64(c.Answers), Worth(c.Answers, r.Effect))
+}
 
 // cuts yields a cut at each right answer, the lowest first.
 func (r *Record) cuts() iter.Seq[Cut] {

@@ -17,17 +17,24 @@ type Point struct {
 	Name   string  `json:"name"`
 	Recall float64 `json:"min_recall"`
 
-	// FalseAlarms is the share of the other held-out images that get the answer too, or else the false boxes PerImage.
-	FalseAlarms float64 `json:"false_alarms"`
-	PerImage    bool    `json:"per_image,omitempty"`
-	Other       string  `json:"other,omitempty"` // the class of those images, if there is only one
+	// FalseAlarms is the share of the other held-out images that get the answer too, or else the false boxes PerImage. It is nil without such images.
+	FalseAlarms *float64 `json:"false_alarms,omitempty"`
+	Others      int      `json:"others,omitempty"` // how many of them it rests on
+	PerImage    bool     `json:"per_image,omitempty"`
+	Other       string   `json:"other,omitempty"` // the class of those images, if there is only one
 
 	Examples int `json:"examples"`         // that were held out, and call for the answer
 	Needed   int `json:"needed,omitempty"` // examples that could show the recall themselves, if these are too few
 }
 
 func (c Curve) point(recall, threshold float64) Point {
-	p := Point{Name: c.Name, Recall: recall, FalseAlarms: c.FalseAlarms(threshold), PerImage: c.PerImage != nil, Examples: c.Examples()}
+	p := Point{Name: c.Name, Recall: recall, PerImage: c.PerImage != nil, Examples: c.Examples()}
+	if !p.PerImage {
+		p.Others = len(c.Negative)
+	}
+	if p.PerImage || p.Others > 0 {
+		p.FalseAlarms = new(c.FalseAlarms(threshold))
+	}
 	if needed := c.needed(recall); p.Examples < needed {
 		p.Needed = needed
 	}
@@ -39,12 +46,14 @@ func (p Point) Text() string {
 	name := plain.Text(p.Name)
 	text := fmt.Sprintf("to catch %s of %s, expect ", Percent(p.Recall), name)
 	switch others := plain.Text(cmp.Or(p.Other, "the other images")); {
+	case p.FalseAlarms == nil:
+		text += "an unknown share of " + others + " to be flagged, since none was held out"
 	case p.PerImage:
-		text += strconv.FormatFloat(math.Round(100*p.FalseAlarms)/100, 'f', -1, 64) + " false boxes per image"
-	case p.FalseAlarms < 0.01:
-		text += "under 1% of " + others + " to be flagged"
+		text += strconv.FormatFloat(math.Round(100**p.FalseAlarms)/100, 'f', -1, 64) + " false boxes per image"
+	case *p.FalseAlarms < 0.01: // The next image may be the first that is flagged.
+		text += fmt.Sprintf("under %.0f%% of %s to be flagged", math.Ceil(100/float64(cmp.Or(p.Others, 100))), others)
 	default:
-		text += fmt.Sprintf("%.0f%% of %s to be flagged", 100*p.FalseAlarms, others)
+		text += fmt.Sprintf("%.0f%% of %s to be flagged", 100**p.FalseAlarms, others)
 	}
 	if p.Needed > 0 {
 		text += fmt.Sprintf("; that has a wide margin, since %s of %s were held out, and it takes about %d to measure this recall",
@@ -138,7 +147,7 @@ func (r *Record) Offsets(names []string, wanted Recalls, gap float64) (offsets [
 // The record may be nil, and gap is as in ClassCurve.
 func (r *Record) Moved(offsets []float64, gap float64) *Record {
 	r = cmp.Or(r, &Record{})
-	moved := &Record{Temperature: r.Temperature, MinRecall: r.MinRecall}
+	moved := &Record{Temperature: r.Temperature, Effect: r.Effect, MinRecall: r.MinRecall}
 	for _, offset := range offsets {
 		moved.Bias = append(moved.Bias, offset*cmp.Or(r.Temperature, 1))
 	}

@@ -43,7 +43,7 @@ func (r *Record) Under(name string) *Record {
 	}
 	p := r.Priors[at]
 	if p.Offsets == nil {
-		return &Record{Temperature: r.Temperature, Right: r.Right, Wrong: r.Wrong, Bias: r.Bias, Rows: r.Rows, MinRecall: r.MinRecall}
+		return &Record{Temperature: r.Temperature, Right: r.Right, Wrong: r.Wrong, Effect: r.Effect, Bias: r.Bias, Rows: r.Rows, MinRecall: r.MinRecall}
 	}
 	under := r.Moved(p.Offsets, 0)
 	under.Right, under.Wrong = p.Right, p.Wrong

@@ -94,7 +94,7 @@ func TestRecallHoldsInNineDrawsOfTen(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					if alarms += points[0].FalseAlarms / draws; p.recall(confidence.Logit(thresholds[0])) >= recall {
+					if alarms += *points[0].FalseAlarms / draws; p.recall(confidence.Logit(thresholds[0])) >= recall {
 						held++
 					}
 				}
@@ -173,8 +173,8 @@ func TestClassesReachTheirRecalls(t *testing.T) {
 				if got := share(fresh[k], offsets, k); got < p.Recall || got > p.Recall+0.12 && len(c.wanted) < len(names) {
 					t.Errorf("class %d has a recall of %.3f on new images; want a little over %v", k, got, p.Recall)
 				}
-				if got := share(slices.Concat(slices.Delete(slices.Clone(fresh), k, k+1)...), offsets, k); math.Abs(got-p.FalseAlarms) > 0.05 {
-					t.Errorf("class %d has %.3f false alarms on new images; it promised %.3f", k, got, p.FalseAlarms)
+				if got := share(slices.Concat(slices.Delete(slices.Clone(fresh), k, k+1)...), offsets, k); math.Abs(got-*p.FalseAlarms) > 0.05 {
+					t.Errorf("class %d has %.3f false alarms on new images; it promised %.3f", k, got, *p.FalseAlarms)
 				}
 			}
 
@@ -207,7 +207,7 @@ func TestOneHiddenDefectDoesNotFlagEverything(t *testing.T) {
 	}
 	defects := append(parts{5, 0, 1}.draw(r, 15), confidence.Example{Score: -9})
 	record := confidence.Record{Curves: []confidence.Curve{confidence.NewCurve("a", defects, good)}}
-	if _, points, err := record.Thresholds([]string{"a"}, []float64{0.5}, confidence.Recalls{"a": 0.8}); err != nil || points[0].FalseAlarms > 0.6 {
+	if _, points, err := record.Thresholds([]string{"a"}, []float64{0.5}, confidence.Recalls{"a": 0.8}); err != nil || *points[0].FalseAlarms > 0.6 {
 		t.Errorf("got %+v, %v", points, err)
 	}
 }

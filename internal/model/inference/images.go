@@ -27,6 +27,8 @@ type Labels struct {
 	Task    string // "": it is detected
 	Assume  string // words of package assume
 	Columns labelfile.Columns
+
+	Trained func() string // as in argument.Options
 }
 
 // OpenFor finds every image, and reads the labels for a task where there are any. Those that stand for a model's classes get their names.
@@ -69,6 +71,7 @@ func (c Console) OpenGrouped(ctx context.Context, args []string, l Labels, o arg
 // OpenLabelled is OpenImages for a caller that lists the classes. printed reports whether all of them are listed already, with their counts.
 func (c Console) OpenLabelled(ctx context.Context, args []string, l Labels, o argument.Options) (set *images.Set, printed bool, err error) {
 	o.Labels, o.Columns, o.Assume, o.GuessNames = l.From, l.Columns, l.Assume, o.GuessNames && len(args) == 1
+	o.Trained = l.Trained
 	if t, err := tasks.Find(l.Task); err != nil || !t.Traits().ByClass {
 		o.Task = cmp.Or(o.Task, l.Task)
 	}

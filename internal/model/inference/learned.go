@@ -12,6 +12,9 @@ func SayExcluded(say func(string), memory *model.Memory, x model.Excluded, score
 	} else if n > 0 {
 		say("there is no score, because the model has learned " + plural.Count(n, "image") + " of these, or their originals; to measure it, label new ones")
 	}
+	if n := x.Grouped; n > 0 {
+		say("left out of the score: " + plural.Count(n, "image") + " of groups that the model has learned; pupil eval --groups none keeps them")
+	}
 	if n := x.Predicted; n > 0 {
 		say("left out of the score: " + plural.Count(n, "image") + " with predicted labels; if you have checked them all, pass --assume checked")
 	}

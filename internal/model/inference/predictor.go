@@ -28,6 +28,7 @@ type Choice struct {
 	Prior        string   // see model.Classifier.UsePrior; "": the classifier's own
 
 	MinRecall confidence.Recalls // see model.Classifier.UseRecalls; nil: the classifier's default
+	Int8      bool               // see model.Adjustment
 }
 
 // Overrule is model.Adjustment.Overrule.
@@ -42,7 +43,7 @@ func (c *Choice) Overrule(threshold *float64, t task.Task) error {
 func (c Choice) Adjust(classifier *model.Classifier) error { return c.adjustment().Apply(classifier) }
 
 func (c Choice) adjustment() model.Adjustment {
-	return model.Adjustment{Prior: c.Prior, TeacherShare: c.TeacherShare, MinRecall: c.MinRecall}
+	return model.Adjustment{Prior: c.Prior, TeacherShare: c.TeacherShare, MinRecall: c.MinRecall, Int8: c.Int8}
 }
 
 // Check refuses a classifier for a model that has no features to classify.

@@ -75,9 +75,11 @@ func (p *Profile) Lines() (lines []string) {
 
 // Text says what recall a model for some task has reached, and at what price.
 func (r Reached) Text(taskName string) string {
-	alarms := percent(r.FalseAlarms) + " of the other images"
-	if taskName == target.Boxes {
-		alarms = figure(taskName, FalseAlarms, r.FalseAlarms) + " per image"
+	alarms := "not known, since all images have that class"
+	if r.FalseAlarms != nil && taskName == target.Boxes {
+		alarms = figure(taskName, FalseAlarms, *r.FalseAlarms) + " per image"
+	} else if r.FalseAlarms != nil {
+		alarms = percent(*r.FalseAlarms) + " of the other images"
 	}
 	wanted := "where %s is wanted"
 	if r.Missed() {

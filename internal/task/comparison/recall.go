@@ -12,13 +12,13 @@ import (
 
 // Reached is how a model does for a class with a wanted recall.
 type Reached struct {
-	Class       string  `json:"class"`
-	Wanted      float64 `json:"wanted"`
-	Count       int     `json:"count"` // images of the class, or its objects
-	Recall      float64 `json:"recall"`
-	Low         float64 `json:"low"` // the 95% interval of the recall
-	High        float64 `json:"high"`
-	FalseAlarms float64 `json:"false_alarms"`
+	Class       string   `json:"class"`
+	Wanted      float64  `json:"wanted"`
+	Count       int      `json:"count"` // images of the class, or its objects
+	Recall      float64  `json:"recall"`
+	Low         float64  `json:"low"` // the 95% interval of the recall
+	High        float64  `json:"high"`
+	FalseAlarms *float64 `json:"false_alarms,omitempty"` // nil: all images have the class
 }
 
 // Missed reports whether the recall is lower than wanted by more than chance explains.
@@ -29,7 +29,11 @@ func (s *sample) reached(wanted confidence.Recalls, blocks int) (list []Reached)
 	all := s.without(none)
 	for class, recall := range wanted {
 		if p := all.parts[class]; p.Count > 0 {
-			list = append(list, Reached{Class: class, Wanted: recall, Count: p.Count, Recall: share(p.Found, p.Count), FalseAlarms: share(p.False, p.Others)})
+			r := Reached{Class: class, Wanted: recall, Count: p.Count, Recall: share(p.Found, p.Count)}
+			if p.Others > 0 {
+				r.FalseAlarms = new(share(p.False, p.Others))
+			}
+			list = append(list, r)
 		}
 	}
 	if list == nil {
@@ -71,6 +75,9 @@ func (t *Table) listRecalls(old, updated *sample, blocks int) (estimates []*esti
 	var classes []string
 	before := old.reached(updated.Recalls, blocks)
 	for _, r := range updated.reached(updated.Recalls, blocks) {
+		if r.FalseAlarms == nil { // The images cannot show what the recall costs, and the class's own row has the recall.
+			continue
+		}
 		i := slices.IndexFunc(before, func(was Reached) bool { return was.Class == r.Class })
 		classes, t.Recalls = append(classes, r.Class), append(t.Recalls, Wanted{
 			Class: r.Class, Wanted: r.Wanted, OldMisses: i < 0 || before[i].Missed(), NewMisses: r.Missed(),

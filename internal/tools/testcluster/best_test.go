@@ -81,7 +81,7 @@ func TestBest(t *testing.T) {
 	if right, share := rightOf(t, folder, "run/best few/test"); right < 0.8 || share > 0 {
 		t.Errorf("the teacher has %v, and a share of %v", right, share)
 	}
-	expect(t, string(runIn(t, folder, programs.Worker, "eval run --best --max-mb 0.01")), "run/best is the student: .* --max-mb 0.01")
+	exits(t, folder, programs.Worker, "eval run --best --max-mb 0.01", "run/best is the student: .* --max-mb 0.01(?s:.*)delivered, but it has", 5)
 	if right, _ := rightOf(t, folder, "run/best few/test"); right != alone {
 		t.Errorf("the student has %v in best, and %v in its own folder", right, alone)
 	}
@@ -185,11 +185,28 @@ func TestMinAccuracy(t *testing.T) {
 		{programs.Worker, "eval run --best --min-accuracy 0.7", "run/best is the (cascade|teacher): it is the fastest", 0},
 		{programs.Coordinator, "update run few/test --set steps=10", "too few to show --min-accuracy 0.999", 5},
 	} {
-		cmd := exec.CommandContext(t.Context(), c.program, strings.Fields(c.args)...)
-		cmd.Dir = folder
-		out, _ := cmd.CombinedOutput()
-		if expect(t, string(out), c.says); cmd.ProcessState.ExitCode() != c.code {
-			t.Fatalf("%s exits with %d:\n%s", c.args, cmd.ProcessState.ExitCode(), out)
-		}
+		exits(t, folder, c.program, c.args, c.says, c.code)
+	}
+}
+
+// TestBestKeepsTheLimits: a later choice is bound by the limits of the training, until they are lifted.
+func TestBestKeepsTheLimits(t *testing.T) {
+	t.Parallel()
+	folder, programs := clothes(t, 40), testcluster.Build(t)
+	runIn(t, folder, programs.Coordinator, "train few/train run --best --set evaluate.max_mb=0.6"+hasty(fashionTeacher()))
+	exits(t, folder, programs.Worker, "eval run --best", "keeping the run's --max-mb 0.6(?s:.*)run/best is the student", 0)
+	exits(t, folder, programs.Worker, "eval run --best=cascade", "beyond --max-mb 0.6", 2)
+	exits(t, folder, programs.Worker, "eval run --best=cascade --max-mb 0", "run/best is the cascade", 0)
+	exits(t, folder, programs.Coordinator, "train few/train chip --integer --max-ms 2 --teacher none", "--max-ms is a time on this machine", 2)
+}
+
+// exits requires that a command prints a pattern and ends with a code.
+func exits(t *testing.T, folder, program, args, says string, code int) {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), program, strings.Fields(args)...)
+	cmd.Dir = folder
+	out, _ := cmd.CombinedOutput()
+	if expect(t, string(out), says); cmd.ProcessState.ExitCode() != code {
+		t.Fatalf("%s exits with %d:\n%s", args, cmd.ProcessState.ExitCode(), out)
 	}
 }

@@ -114,12 +114,12 @@ func (e *Exporter) member(teacher *model.Predictor, fold bool) *export.Member {
 
 // measureCascade scores a sample of the Images as predict answers them, which the file does too. Their labels may be the classes' new names.
 func (e *Exporter) measureCascade(ctx context.Context, renamed []string, s *Summary) error {
-	set, err := e.console.OpenFor(ctx, e.task, slices.Concat(renamed, e.cascade.Classifier.Classes), e.Images, e.Labels)
+	set, err := e.openImages(ctx, e.cascade.Model, slices.Concat(renamed, e.cascade.Classifier.Classes))
 	if err != nil {
 		return err
 	}
 	defer set.Close() // temporary files only
-	if e.cascade.Memory, err = learned.MemoryOf(ctx, e.cascade.Model, e.head); err != nil {
+	if e.cascade.Memory, err = learned.MemoryOf(ctx, e.cascade.Model, e.head, set.GroupRule()); err != nil {
 		return err
 	}
 	stride, number := max(1, (set.Count+mostImages-1)/mostImages), 0

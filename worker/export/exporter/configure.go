@@ -163,7 +163,9 @@ func (e *Exporter) openPredictor(ctx context.Context, m *model.Model, choice inf
 	if err == nil {
 		err = choice.Overrule(e.Threshold, p.Task())
 	}
-	if err == nil {
+	if err == nil && e.roundsOtherwise(m) { // What the recalls cost the model says nothing about such a file.
+		err = choice.Adjust(p.Classifier)
+	} else if err == nil {
 		err = e.console.Adjust(p, choice)
 	}
 	if err == nil && p.Classifier.Own() && p.Classifier.Confidence.Unmeasured().Bias != nil && !m.TakesBias() {

@@ -238,6 +238,12 @@ func (e *Exporter) studentFiles(ctx context.Context, key string, m *model.Model,
 	if s.Quality, err = e.measure(ctx, m, c, trained); err != nil {
 		return nil, err
 	}
+	if err := e.checkRecalls(m, c, s.Recalls); err != nil {
+		return nil, err
+	}
+	for _, r := range s.Recalls {
+		s.recalls = append(s.recalls, r.text(e.task))
+	}
 	if s.Usage = export.Usage(key, *c); e.target != nil {
 		s.Usage = e.target.Usage(key, *c)
 	}

@@ -111,12 +111,18 @@ func (t *trial) run() (q Quality, err error) {
 	c, s := t.config, t.sample
 	exact := *c
 	exact.Precision = export.Float32
-	written, err := t.compute(exact)
+	float, err := t.compute(exact)
+	written := float
 	if err == nil && c.Precision != export.Float32 {
-		q.Reduced, written, err = t.reduce(written)
+		q.Reduced, written, err = t.reduce(float)
 	}
 	if err != nil || written.scoring == nil {
 		return q, err
+	}
+	if c.Shorter() == 0 || q.Reduced != nil { // Otherwise the file computes what predict does.
+		if q.Recalls, err = t.compareRecalls(written, float); err != nil {
+			return q, err
+		}
 	}
 	score := brief(written.scoring)
 	if score != nil {
@@ -132,19 +138,30 @@ func (t *trial) run() (q Quality, err error) {
 		return q, err
 	}
 	if q.Score = score; t.model.Dense() {
-		own, err := t.predictor.Score(t.results(slices.DeleteFunc(slices.Clone(s.results), func(r model.Result) bool { return r.Dense == nil })), nil)
+		own, err := t.predicted()
 		if err != nil {
 			return q, err
 		}
-		if q.Predict = brief(own); c.Shorter() > 0 && q.Reduced == nil { // such a file computes what predict does
+		if q.Predict = brief(own.scoring); c.Shorter() > 0 && q.Reduced == nil { // such a file computes what predict does
 			q.Score = q.Predict
 		}
 	}
 	return q, nil
 }
 
-func (t *trial) results(list []model.Result) model.Results {
-	return model.ResultsOf(t.sample.classes, list)
+// predicted scores the maps that pupil predict computes for the labelled images of a dense task.
+func (t *trial) predicted() (p pass, err error) {
+	err = t.score(&p, slices.DeleteFunc(slices.Clone(t.sample.results), func(r model.Result) bool { return r.Dense == nil }))
+	return p, err
+}
+
+// score gives a pass the answers for some results, and their scoring.
+func (t *trial) score(p *pass, results []model.Result) (err error) {
+	p.scoring, err = t.predictor.Score(model.ResultsOf(t.sample.classes, results), func(a model.Answer) error {
+		p.answers = append(p.answers, a)
+		return nil
+	})
+	return err
 }
 
 // compute runs the network as a file of the Config does, and scores its answers.
@@ -158,10 +175,7 @@ func (t *trial) compute(c export.Config) (p pass, err error) {
 			results[i].Dense = t.mapOf(p.outputs[i], r.Dense)
 		}
 	}
-	p.scoring, err = t.predictor.Score(t.results(results), func(a model.Answer) error {
-		p.answers = append(p.answers, a)
-		return nil
-	})
+	err = t.score(&p, results)
 	return p, err
 }
 

@@ -41,7 +41,7 @@ func (e *Exporter) sample(ctx context.Context, m *model.Model, renamed, trained 
 		s.names = trained
 		return s, err
 	}
-	set, err := e.console.OpenFor(ctx, e.task, slices.Concat(renamed, trained), e.Images, e.Labels)
+	set, err := e.openImages(ctx, m, slices.Concat(renamed, trained))
 	if err != nil {
 		return sample{}, err
 	}
@@ -58,6 +58,13 @@ func (e *Exporter) sample(ctx context.Context, m *model.Model, renamed, trained 
 		s.calibration = s.pixels
 	}
 	return s, err
+}
+
+// openImages finds the user's images, whose labels may be some classes.
+func (e *Exporter) openImages(ctx context.Context, m *model.Model, classes []string) (*images.Set, error) {
+	labels := e.Labels
+	labels.Trained = learned.Grouped(ctx, m, e.head)
+	return e.console.OpenFor(ctx, e.task, classes, e.Images, labels)
 }
 
 // relabel replaces each class of a set that has a trained or a new name by the corresponding one of some names.
@@ -125,7 +132,7 @@ func (e *Exporter) read(ctx context.Context, m *model.Model, set *images.Set, mo
 		s.total = set.Count
 	}
 	if set.MayHaveLabels() {
-		if s.memory, err = learned.MemoryOf(ctx, m, e.head); err != nil {
+		if s.memory, err = learned.MemoryOf(ctx, m, e.head, set.GroupRule()); err != nil {
 			return s, err
 		}
 	}

@@ -68,8 +68,11 @@ type Quality struct {
 	Score    *task.Score `json:"score,omitempty"`    // in place of the accuracy, for another task than classes
 	Predict  *task.Score `json:"predict,omitempty"`  // for a dense task: that of pupil predict, which sees each image at its own proportions
 	Reduced  *Reduction  `json:"shorter,omitempty"`
+	Recalls  []Recall    `json:"recalls,omitempty"` // if the file may answer otherwise than the model
 
 	MeasuredStep int `json:"measured_step,omitempty"` // see wire.Classifier
+
+	recalls []string // in words
 }
 
 // Reduction says what a shorter precision costs, compared with float32.
@@ -186,6 +189,9 @@ func (q *Quality) print(w io.Writer) {
 		if r.Spared > 0 {
 			fmt.Fprintf(w, "%.0f%% of the multiply-adds stay in %s, because those layers lose too much precision in %s\n", 100*r.Spared, export.Float32, r.Precision)
 		}
+	}
+	for _, text := range q.recalls {
+		fmt.Fprintln(w, text)
 	}
 	if q.MeasuredStep > 0 {
 		fmt.Fprintf(w, "measured with the student after step %d, before it learned those images; to measure this file, give new ones with --images\n", q.MeasuredStep)
