@@ -119,7 +119,8 @@ func (m *Model) compute(ctx context.Context, file io.Reader, whole preparer, tak
 type preparer func(data []byte) (model.Input, error)
 
 // prepare makes the network's input. Its errors are the image's.
-func (m *Model) prepare(data []byte, whole preparer) (model.Input, error) {
+func (m *Model) prepare(data []byte, whole preparer) (_ model.Input, err error) {
+	defer survive(&err)
 	if m.faces != nil {
 		return m.network.PrepareFaces(data, m.faces), nil
 	}

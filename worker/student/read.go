@@ -31,7 +31,7 @@ func (d *decoded) Read(p []byte) (int, error) {
 	if d.file == nil {
 		data, err := encode(d.img, augment.MaxPixels)
 		if err != nil {
-			return 0, err
+			return 0, unusable(err)
 		}
 		d.file = bytes.NewReader(data)
 	}
@@ -39,13 +39,17 @@ func (d *decoded) Read(p []byte) (int, error) {
 }
 
 // encode returns a file of an image with a limited number of pixels. So transparency and 16 bits are treated as in any file.
-func encode(img image.Image, most int) ([]byte, error) {
+func encode(img image.Image, most int) (_ []byte, err error) {
+	defer survive(&err) // as from a nil pointer, a colour that the palette lacks, or a type of the caller's
 	if img == nil || img.Bounds().Empty() {
 		return nil, errors.New("it has no pixels")
 	}
 	size := img.Bounds().Size()
 	if size.X > most/size.Y {
 		return nil, fmt.Errorf("%w: %d x %d pixels; make it smaller", augment.ErrTooLarge, size.X, size.Y)
+	}
+	if err := checkPlanes(img); err != nil {
+		return nil, err
 	}
 	switch img.ColorModel() {
 	case color.YCbCrModel, color.NYCbCrAModel, color.CMYKModel: // The encoder of PNG would give these 16 bits.
@@ -60,7 +64,7 @@ func encode(img image.Image, most int) ([]byte, error) {
 		return ppm(rgba), nil
 	}
 	var file bytes.Buffer
-	err := (&png.Encoder{CompressionLevel: png.NoCompression}).Encode(&file, img)
+	err = (&png.Encoder{CompressionLevel: png.NoCompression}).Encode(&file, img)
 	return file.Bytes(), err
 }
 
@@ -78,6 +82,7 @@ func ppm(img *image.RGBA) []byte {
 
 // read returns an image's bytes, in a format that the decoders know.
 func (m *Model) read(ctx context.Context, file io.Reader) (data []byte, err error) {
+	defer survive(&err)
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
@@ -107,6 +112,13 @@ func (m *Model) read(ctx context.Context, file io.Reader) (data []byte, err erro
 	return data, nil
 }
 
+// survive turns a panic into an error, when it is deferred. An image or a reader may be used in a goroutine of this package, where no caller could recover.
+func survive(err *error) {
+	if reason := recover(); reason != nil {
+		*err = fmt.Errorf("reading it has panicked: %v", reason)
+	}
+}
+
 // sizeOf returns the size of what is in memory or in a regular file, and -1 for a stream.
 func sizeOf(file io.Reader) int64 {
 	switch file := file.(type) {
@@ -128,7 +140,8 @@ func readStream(ctx context.Context, stream io.Reader) ([]byte, error) {
 	}
 	done := make(chan result, 1)
 	go func() {
-		data, err := imagefile.Shown.Read(readFunc(func(p []byte) (int, error) {
+		data, err := imagefile.Shown.Read(readFunc(func(p []byte) (_ int, err error) {
+			defer survive(&err)
 			if err := ctx.Err(); err != nil {
 				return 0, err
 			}

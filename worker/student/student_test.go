@@ -153,6 +153,29 @@ func TestBadImagesSpoilNoOthers(t *testing.T) {
 	}
 }
 
+func TestMalformedFramesAreBadImages(t *testing.T) {
+	r := image.Rect(0, 0, 64, 47)
+	short, alpha := image.NewYCbCr(r, image.YCbCrSubsampleRatio420), image.NewNYCbCrA(r, image.YCbCrSubsampleRatio420)
+	short.Cr, alpha.A = short.Cr[:32*23], nil
+	model := open(t, clothes)
+	for i, frame := range []image.Image{
+		short, alpha, (*image.RGBA)(nil), image.NewPaletted(r, nil), struct{ image.Image }{short},
+		&image.Gray{Pix: make([]byte, 64*47), Rect: r},
+		&image.NRGBA{Pix: make([]byte, 4*64*47), Stride: 64, Rect: r},
+		&image.Gray16{Pix: make([]byte, 64*47, 2*64*47), Stride: 2 * 64, Rect: r},
+	} {
+		_, err := model.PredictAll(t.Context(), []io.Reader{student.Decoded(frame), io.MultiReader(student.Decoded(frame))})
+		errs, _ := errors.AsType[student.BatchError](err)
+		if len(errs) != 2 || !errors.Is(errs[0], student.ErrImage) || !errors.Is(errs[1], student.ErrImage) {
+			t.Errorf("frame %d: %v", i, err)
+		}
+	}
+	if _, err := model.PredictAll(t.Context(), []io.Reader{(*bytes.Reader)(nil), io.LimitReader(nil, 1)}); !strings.HasPrefix(fmt.Sprint(err), "2 of 2") {
+		t.Errorf("readers that panic: %v", err)
+	}
+	predict(t, model, student.Decoded(image.NewYCbCr(r, image.YCbCrSubsampleRatio420).SubImage(image.Rect(3, 5, 64, 47))))
+}
+
 func TestFacesMustBeAligned(t *testing.T) {
 	folder, blank := testface.Model(t, true), student.Decoded(image.NewGray(image.Rect(0, 0, 200, 160)))
 	if _, err := open(t, folder).Features(t.Context(), blank); err == nil || !strings.Contains(err.Error(), "FaceFinder") {
