@@ -1,4 +1,5 @@
-// Package glob expands patterns as a shell and Python do. Besides the wildcards of path.Match, an element ** stands for any number of folders.
+// Package glob expands patterns as a shell and Python do. Besides the wildcards of path.Match, an element ** stands for any number of folders, and a slash at the
+// end asks for folders.
 // No wildcard matches a hidden name, or anything else that a listing of a folder leaves out.
 package glob
 
@@ -32,9 +33,20 @@ func Check(pattern string) error {
 	return nil
 }
 
+// forFolders reports whether a pattern can match only folders.
+func forFolders(pattern string) bool { return strings.HasSuffix(strings.TrimSuffix(pattern, "."), "/") }
+
+// forFiles replaces a pattern for folders by one for the files below them.
+func forFiles(pattern string) string {
+	if forFolders(pattern) {
+		return pattern + "/**"
+	}
+	return pattern
+}
+
 // translate writes a pattern for the library. Braces are ordinary characters, and **.jpg means **/*.jpg.
 func translate(pattern string) string {
-	folder, last := path.Split(strings.NewReplacer("{", `\{`, "}", `\}`).Replace(strings.TrimRight(pattern, "/")))
+	folder, last := path.Split(strings.NewReplacer("{", `\{`, "}", `\}`).Replace(path.Clean(pattern)))
 	if strings.HasPrefix(last, "**") {
 		last = "**/" + last[1:]
 	}
@@ -48,9 +60,9 @@ func hidden(pattern, name string) bool {
 	})
 }
 
-// Match reports whether a key of a bucket matches a pattern.
+// Match reports whether a key of a bucket matches a pattern, or lies in a folder that it asks for.
 func Match(pattern, key string) bool {
-	return doublestar.MatchUnvalidated(translate(pattern), key) &&
+	return doublestar.MatchUnvalidated(translate(forFiles(pattern)), key) &&
 		!slices.ContainsFunc(strings.Split(key, "/"), func(name string) bool { return hidden(pattern, name) })
 }
 
@@ -60,11 +72,17 @@ func Expand(pattern string) ([]string, error) {
 	folder, rest := Split(filepath.ToSlash(pattern))
 	options := []doublestar.GlobOption{doublestar.WithFailOnIOErrors()}
 	if strings.Contains(rest, "**") {
-		options = append(options, doublestar.WithFilesOnly())
+		rest, options = forFiles(rest), append(options, doublestar.WithFilesOnly())
 	}
 	found, err := doublestar.Glob(visible{folder, rest}, translate(rest), options...)
 	for i, name := range found {
 		found[i] = filepath.Join(folder, name)
+	}
+	if forFolders(rest) {
+		found = slices.DeleteFunc(found, func(name string) bool {
+			info, err := os.Stat(name)
+			return err != nil || !info.IsDir()
+		})
 	}
 	slices.Sort(found)
 	return slices.Compact(found), err

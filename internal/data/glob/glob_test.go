@@ -37,6 +37,9 @@ func TestPatterns(t *testing.T) {
 		"p/{a,b}*":         "",
 		"*/far/f.jpg":      "p/far/f.jpg",
 		"p/*/*/d.jpg":      "p/x/y/d.jpg",
+		"p/**/y/":          "p/x/y/d.jpg p/x/y/x/e.jpg",
+		"p/*//./b.jpg":     "p/x/b.jpg",
+		"p/*.jpg/":         "",
 		"missing/**/*.jpg": "",
 	} {
 		found, err := glob.Expand(pattern)
@@ -45,6 +48,12 @@ func TestPatterns(t *testing.T) {
 		}
 		if got := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return !glob.Match(pattern, key) }); strings.Join(got, " ") != want {
 			t.Errorf("%s finds %q in a bucket", pattern, got)
+		}
+	}
+	for _, pattern := range []string{"p/*/", "p/*/."} {
+		found, err := glob.Expand(pattern)
+		if got := filepath.ToSlash(strings.Join(found, " ")); got != "p/far p/x" || err != nil || glob.Match(pattern, "p/a.jpg") || !glob.Match(pattern, "p/x/y/d.jpg") {
+			t.Errorf("%s finds %q on the disk, %v, or the wrong keys", pattern, got, err)
 		}
 	}
 	if _, err := glob.Expand("p/**/[a"); err == nil {
