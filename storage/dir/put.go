@@ -32,7 +32,7 @@ func (b *Bucket) Put(ctx context.Context, key string, body io.Reader, size int64
 	if err != nil {
 		return b.wrap("put", key, err)
 	}
-	file, err := write(ctx, filepath.Dir(path), body, size)
+	file, err := write(ctx, path, body, size)
 	if err != nil {
 		return b.wrap("put", key, err)
 	}
@@ -58,7 +58,7 @@ func (b *Bucket) createObject(ctx context.Context, key string, data []byte) erro
 	if err != nil {
 		return err
 	}
-	file, err := write(ctx, filepath.Dir(path), bytes.NewReader(data), int64(len(data)))
+	file, err := write(ctx, path, bytes.NewReader(data), int64(len(data)))
 	if err != nil {
 		return err
 	}
@@ -101,15 +101,15 @@ func agrees(path string, data []byte) error {
 	return errors.Join(err, f.Close())
 }
 
-// write makes a temporary file in a folder, and the folder when it is missing. While the file is there, no Delete can
+// write makes a temporary file beside a path, and the folder when it is missing. While the file is there, no Delete can
 // remove the folder.
-func write(ctx context.Context, folder string, body io.Reader, size int64) (file string, err error) {
-	begun := false
+func write(ctx context.Context, path string, body io.Reader, size int64) (file string, err error) {
+	folder, begun := filepath.Dir(path), false
 	for range attempts {
 		if err = makeFolder(folder); err != nil {
 			return "", err
 		}
-		file, err = disk.Temporary(filepath.Join(folder, disk.TemporaryPrefix), 0o644, true, func(w io.Writer) error {
+		file, err = disk.Successor(path, filepath.Join(folder, disk.TemporaryPrefix), 0o644, func(w io.Writer) error {
 			begun = true
 			_, err := storage.CopyBody(ctx, w, body, size)
 			return err

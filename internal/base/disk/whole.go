@@ -29,7 +29,7 @@ func Bytes(data []byte) Content {
 }
 
 // Write makes or replaces a file. Readers see the old one or the new one, which outlives a power cut once Write has returned nil. A symbolic link
-// is followed, and a device or pipe is just written to.
+// is followed, and a device or pipe is just written to. See Successor for the mode.
 func Write(path string, mode fs.FileMode, content Content) error {
 	return Together(func(b *Batch) error { return b.Write(path, mode, content) })
 }
@@ -53,6 +53,19 @@ func Temporary(prefix string, mode fs.FileMode, flush bool, content Content) (st
 		return "", errors.Join(err, Remove(path))
 	}
 	return path, nil
+}
+
+// Successor is Temporary for a file that will be renamed to path. If a file is there, the new one gets its permissions, and as far as possible its owner and
+// group. The exception is a secret, whose mode admits only its owner.
+func Successor(path, prefix string, mode fs.FileMode, content Content) (string, error) {
+	old, err := os.Stat(path)
+	if err != nil || !old.Mode().IsRegular() || mode&0o077 == 0 {
+		return Temporary(prefix, mode, true, content)
+	}
+	return Temporary(prefix, 0o600, true, func(w io.Writer) error {
+		system.Inherit(w.(File).File, old)
+		return content(w)
+	})
 }
 
 // Batch is a set of files that are replaced together.
@@ -117,7 +130,7 @@ func (b *Batch) add(d *draft, mode fs.FileMode, content Content) (err error) {
 		b.claims[folder] = newClaim(folder)
 	}
 	prefix := b.claims[folder].prefix
-	d.temporary, err = Temporary(prefix, mode, true, content)
+	d.temporary, err = Successor(d.path, prefix, mode, content)
 	if e, ok := errors.AsType[*fs.PathError](err); ok && strings.HasPrefix(e.Path, prefix) && e.Op == "open" {
 		e.Path = d.path // the name that the user knows
 	}

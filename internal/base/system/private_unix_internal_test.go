@@ -3,6 +3,7 @@
 package system
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -35,8 +36,23 @@ func TestClosedTo(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if got := closedTo([]string{"clinic/photos", "new", "", os.DevNull}, func(name string) bool { return strings.HasSuffix(name, ".jpg") }); got != c.want {
+		if got := closedTo([]string{"clinic/photos", "new", "", os.DevNull}, []string{"runs/new"}, func(name string) bool { return strings.HasSuffix(name, ".jpg") }); got != c.want {
 			t.Errorf("%s with %o: got %o, want %o", c.path, c.mode, got, c.want)
+		}
+	}
+}
+
+func TestPrivateHomeCountsOnceAnOutputLeavesIt(t *testing.T) {
+	root := t.TempDir()
+	home := filepath.Join(root, "home")
+	if err := errors.Join(os.MkdirAll(home+"/work/photos", 0o755), os.Chmod(home+"/work", 0o755), os.Chmod(home+"/work/photos", 0o755), os.Chmod(home, 0o700),
+		os.Symlink(root, home+"/work/scratch")); err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(home + "/work")
+	for output, want := range map[string]fs.FileMode{"job": 0, "../job": 0, "../../job": 0o077, root + "/job": 0o077, "scratch/job": 0o077} {
+		if got := closedTo([]string{"photos"}, []string{output}, func(string) bool { return true }); got != want {
+			t.Errorf("%s: got %o, want %o", output, got, want)
 		}
 	}
 }

@@ -1,4 +1,12 @@
 package system
 
-// KeepPrivate does nothing on Windows, where a new file gets the permissions of its folder.
-func KeepPrivate([]string, func(name string) bool) {}
+import (
+	"io/fs"
+	"os"
+)
+
+// Inherit does nothing on Windows, where a new file gets the permissions of its folder.
+func Inherit(*os.File, fs.FileInfo) {}
+
+// KeepPrivate does nothing, for the same reason.
+func KeepPrivate(_, _ []string, _ func(name string) bool) {}

@@ -26,21 +26,25 @@ func keepPrivate(cmd *cobra.Command, args []string) {
 	if keep || slices.ContainsFunc(strings.Fields(cmd.CommandPath()), func(name string) bool { return slices.Contains(sharers, name) }) {
 		return
 	}
-	paths := slices.Clone(args)
+	paths, outputs := slices.Clone(args), slices.Clone(args) // Any value may be an output. One that is no path counts as lying in the working directory.
 	cmd.Flags().Visit(func(f *pflag.Flag) {
-		if !slices.Contains(sourceFlags, f.Name) {
-			return
-		}
+		values := []string{f.Value.String()}
 		if list, ok := f.Value.(pflag.SliceValue); ok {
-			paths = append(paths, list.GetSlice()...)
+			values = list.GetSlice()
+		}
+		if slices.Contains(sourceFlags, f.Name) {
+			paths = append(paths, values...)
 		} else {
-			paths = append(paths, f.Value.String())
+			outputs = append(outputs, values...)
 		}
 	})
+	for i, output := range outputs {
+		outputs[i] = strings.TrimPrefix(output, "file://")
+	}
 	for _, path := range paths {
 		if at := strings.IndexAny(path, "*?["); at >= 0 { // a pattern stands for the folder that it begins in
 			paths = append(paths, filepath.Dir(path[:at]+"x"))
 		}
 	}
-	system.KeepPrivate(paths, func(name string) bool { return filetype.Picture(name) || filetype.Ending(name) == ".tar" })
+	system.KeepPrivate(paths, outputs, func(name string) bool { return filetype.Picture(name) || filetype.Ending(name) == ".tar" })
 }
