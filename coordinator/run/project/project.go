@@ -187,6 +187,15 @@ func (p *Project) Run(wanted string, newName func(job string) string) (string, e
 // JobFile returns the path of the job.
 func (p *Project) JobFile() string { return filepath.Join(p.path(JobFolder), plan.File) }
 
+// JobFileOf returns the path of a folder's job if train has submitted that to a cluster as a certain run, and else "".
+func JobFileOf(folder, run string) string {
+	p := &Project{config: plan.Config{Folder: folder}}
+	if name, _ := os.ReadFile(p.path(runFile)); strings.TrimSpace(string(name)) != run || !p.has(recordFile) {
+		return ""
+	}
+	return p.JobFile()
+}
+
 // Started reports whether there is a run to resume.
 func (p *Project) Started() bool { return p.has(wire.RecordName) }
 

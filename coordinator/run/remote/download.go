@@ -11,6 +11,7 @@ import (
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
+	"pupil/coordinator/run/project"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/usage"
 	"pupil/internal/evaluate"
@@ -27,7 +28,7 @@ import (
 )
 
 // Download copies a run's results into a folder. The summary goes last, so a folder that has one is complete.
-// here is the run's job on this machine, which the folder then names in place of the uploaded one. It may be nil.
+// here is the run's job on this machine, which the folder then names in place of the uploaded one. It may be nil, and is then looked for in the folder.
 func (c Client) Download(ctx context.Context, name, folder string, here *job.Spec) (*evaluate.Summary, error) {
 	from, began := c.Results(name), time.Now()
 	listed, record, err := c.finishedRun(ctx, name)
@@ -57,6 +58,9 @@ func (c Client) Download(ctx context.Context, name, folder string, here *job.Spe
 	if errors.Is(err, storage.ErrNotFound) {
 		c.Notice(fmt.Sprintf("warning: run %s was not evaluated, so its summary has no accuracy; use pupil predict on labelled images", name))
 		s, err = bareSummary(listed, record, folder)
+	}
+	if file := project.JobFileOf(folder, name); err == nil && here == nil && file != "" {
+		here, err = adoptLengthIn(file, nil, record.Spec)
 	}
 	if err == nil && here != nil {
 		err = adoptRecord(ctx, to, record, here)

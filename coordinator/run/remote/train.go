@@ -100,7 +100,7 @@ func (t *Training) Complete(ctx context.Context, client Client) (*evaluate.Summa
 			return nil, usage.Mark(err)
 		}
 		if s, err := summaryOf(ctx, results, folder); err == nil {
-			return s, nil
+			return s, t.catchUp(ctx, results)
 		}
 	}
 	if _, err := t.client.reach(ctx); err != nil { // before anything is written
@@ -159,14 +159,42 @@ func (t *Training) adoptLength(ctx context.Context, spec *job.Spec, known *api.D
 	} else if !errors.Is(err, storage.ErrNotFound) {
 		return nil, err
 	}
-	if there == nil || !there.Follows(spec) {
+	if t.project.Made == nil {
+		return withLengthOf(there, spec, "")
+	}
+	return withLengthOf(there, spec, t.project.JobFile())
+}
+
+// withLengthOf returns a job with the changes of length that a run's has, if it differs only by these. It adds them to the job's file, unless that is "".
+func withLengthOf(run, spec *job.Spec, file string) (*job.Spec, error) {
+	if run == nil || !run.Follows(spec) {
 		return spec, nil
 	}
 	adopted := *spec
-	if adopted.Retime = there.Retime; t.project.Made == nil {
+	if adopted.Retime = run.Retime; file == "" {
 		return &adopted, nil
 	}
-	return &adopted, deadline.Record(t.project.JobFile(), adopted.Retime)
+	return &adopted, deadline.Record(file, adopted.Retime)
+}
+
+// adoptLengthIn is withLengthOf for the job in a file. It returns nil if that cannot be loaded any more.
+func adoptLengthIn(file string, overrides []string, run *job.Spec) (*job.Spec, error) {
+	if spec, err := job.Load(file, overrides); err == nil {
+		return withLengthOf(run, spec, file)
+	}
+	return nil, nil
+}
+
+// catchUp tells the project what its run has found, since coordinator download may have fetched the results without knowing the flags.
+func (t *Training) catchUp(ctx context.Context, results storage.Bucket) error {
+	record, err := wire.ReadRecord(ctx, results)
+	if err == nil {
+		_, err = adoptLengthIn(t.project.JobFile(), t.options.Overrides, record.Spec)
+	}
+	if err != nil && !errors.Is(err, storage.ErrNotFound) {
+		return err
+	}
+	return t.recordLeftOut(ctx, results)
 }
 
 // recordLeftOut notes the images that the run could not pack. The plan knew only of those in its sample.
