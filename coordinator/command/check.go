@@ -16,6 +16,7 @@ import (
 	"pupil/internal/base/disk"
 	"pupil/internal/base/interrupt"
 	"pupil/internal/base/plain"
+	"pupil/internal/base/stamp"
 	"pupil/internal/base/usage"
 	"pupil/internal/cli/config"
 	"pupil/internal/learn/review"
@@ -106,7 +107,7 @@ func (c *checking) run(cmd *cobra.Command) error {
 	if err == nil {
 		defer r.Close()
 		if c.page != "" {
-			err = disk.Write(c.page, 0o644, func(w io.Writer) error { return r.WritePage(ctx, w) })
+			err = disk.Write(c.page, 0o644, stamp.HTML.Around(func(w io.Writer) error { return r.WritePage(ctx, w) }))
 		}
 	}
 	switch {

@@ -13,6 +13,7 @@ import (
 
 	"pupil/internal/base/charset"
 	"pupil/internal/base/disk"
+	"pupil/internal/base/schema"
 )
 
 // Credentials are the passwords of a broker's users.
@@ -85,7 +86,7 @@ func LoadCredentials(file string, create bool) (Credentials, error) {
 	if err != nil {
 		return c, fmt.Errorf("the broker's credentials: %w", err)
 	}
-	if err := json.Unmarshal(data, &c); err != nil {
+	if err := schema.One(data, &c); err != nil {
 		return c, fmt.Errorf("the broker's credentials in %s: %w", file, err)
 	}
 	if err := c.Validate(); err != nil {

@@ -22,8 +22,11 @@ func (v *surveyor) findGroups(ctx context.Context, parts dataset.Parts, main boo
 	o := source.Options{Labels: v.Labels, Columns: v.Columns}
 	if main && v.Groups == "" { // a packed dataset may have some
 		if v.grouping = parts[0].Groups; v.grouping == "" && !v.sample && !v.Faces {
-			v.Groups = intake.DetectGroups(ctx, parts, o, v.notice)
-			v.detected = v.Groups != ""
+			rule, err := intake.DetectGroups(ctx, parts, o, v.notice)
+			if err != nil {
+				return err
+			}
+			v.Groups, v.detected = rule, rule != ""
 		}
 	}
 	rule := v.Groups

@@ -12,6 +12,7 @@ import (
 	"pupil/coordinator/plan/intent"
 	"pupil/coordinator/plan/recipe"
 	"pupil/internal/base/disk"
+	"pupil/internal/base/schema"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/splitname"
 	"pupil/internal/job"
@@ -67,7 +68,7 @@ func packSection(p *job.Pack) ([]byte, error) {
 	var keys map[string]json.RawMessage // JSON is YAML
 	data, err := json.Marshal(p)
 	if err == nil {
-		err = json.Unmarshal(data, &keys)
+		err = schema.One(data, &keys)
 	}
 	text := []byte("\npack: # the workers pack these images into the datasets, and then train\n")
 	for _, key := range slices.Sorted(maps.Keys(keys)) {

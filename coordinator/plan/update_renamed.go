@@ -9,6 +9,7 @@ import (
 	"path"
 
 	"pupil/internal/base/disk"
+	"pupil/internal/base/schema"
 	"pupil/internal/data/dataset"
 	"pupil/internal/zoo/weights"
 )
@@ -42,7 +43,7 @@ func (v *surveyor) renameInStart() error {
 		return err
 	}
 	var config map[string]json.RawMessage
-	if err := json.Unmarshal(data, &config); err != nil {
+	if err := schema.One(data, &config); err != nil {
 		return fmt.Errorf("%s: %w", file, err)
 	}
 	v.start.Classes = p.Names(v.start.Classes)

@@ -3,10 +3,10 @@ package evaluate
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 
+	"pupil/internal/base/schema"
 	"pupil/internal/base/usage"
 	"pupil/internal/job"
 	"pupil/internal/job/learned"
@@ -47,7 +47,7 @@ func (r *Run) Choice(ctx context.Context) (*wire.Choice, error) {
 	var s Summary
 	data, err := storage.ReadAll(ctx, r.Folder, wire.SummaryName, 16<<20)
 	if err == nil {
-		err = json.Unmarshal(data, &s)
+		err = schema.One(data, &s)
 	}
 	if err != nil && !errors.Is(err, storage.ErrNotFound) {
 		return nil, fmt.Errorf("%s in %s: %w", wire.SummaryName, r.Place, err)
@@ -82,7 +82,7 @@ func Open(ctx context.Context, folder storage.Bucket, place, jobFile string) (*R
 		return nil, fmt.Errorf("%s has no student yet, because training has not finished (%w); continue it with --resume, then try again", place, err)
 	}
 	if err == nil {
-		err = json.Unmarshal(data, &trained)
+		err = schema.One(data, &trained)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s in %s: %w", nn.ConfigFile, place, err)

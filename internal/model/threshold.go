@@ -3,9 +3,10 @@ package model
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
+
+	"pupil/internal/base/schema"
 )
 
 // Threshold says from which probability on a classifier's first guess is believed: an image below it shows perhaps none of the classes. It
@@ -58,7 +59,7 @@ func (m *Model) ownThreshold(ctx context.Context) (*Threshold, error) {
 		Threshold
 	}
 	err = m.readStored(ctx, ThresholdFile, 1<<16, "remove it, or "+evalAgain, func(data []byte) error {
-		return cmp.Or(json.Unmarshal(data, &t), t.check())
+		return cmp.Or(schema.One(data, &t), t.check())
 	})
 	if err != nil || t.Student == "" || t.Student != m.Digest {
 		return nil, err

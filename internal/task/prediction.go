@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"pupil/augment"
+	"pupil/internal/base/charset"
 )
 
 // Predictor turns a network's outputs into predictions, and scores them.
@@ -158,7 +159,7 @@ func (r Record) MarshalJSON() ([]byte, error) {
 		Clip        any      `json:"clip,omitempty"`
 	}
 	var fields [][]byte
-	for _, part := range []any{before{r.Name, r.Label, r.Time}, r.Prediction, after{r.Explanation, r.Drawing, r.Unsure, r.Sorted, r.Clip}} {
+	for _, part := range []any{before{charset.Escape(r.Name), r.Label, r.Time}, r.Prediction, after{r.Explanation, r.Drawing, r.Unsure, r.Sorted, r.Clip}} {
 		object, err := json.Marshal(part)
 		if err != nil {
 			return nil, err

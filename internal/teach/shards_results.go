@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"sync"
 
+	"pupil/internal/data/spelling"
 	"pupil/internal/job/wire"
 	"pupil/internal/learn/stored"
 	"pupil/internal/model/table"
@@ -61,11 +62,11 @@ func (x *Extractor) put(ctx context.Context, name string, body io.Reader, size i
 func classTable(a *Answers, seen []int, names []string) *bytes.Buffer {
 	classes, rows := a.Head.Classes, [][]string{{"name", "class", "probability"}}
 	for _, image := range seen {
-		row := []string{table.Cell(names[image]), "", ""}
+		row := []string{spelling.Guard(names[image]), "", ""}
 		if _, stray := slices.BinarySearch(a.Strays, image); !stray {
 			answer := a.Probabilities[image*len(classes):][:len(classes)]
 			best := slices.Max(answer)
-			row[1], row[2] = table.Cell(classes[slices.Index(answer, best)]), strconv.FormatFloat(float64(best), 'f', 4, 32)
+			row[1], row[2] = spelling.Guard(classes[slices.Index(answer, best)]), strconv.FormatFloat(float64(best), 'f', 4, 32)
 		}
 		rows = append(rows, row)
 	}

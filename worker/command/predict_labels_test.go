@@ -58,14 +58,19 @@ func TestPredictBoxes(t *testing.T) {
 	if n := len(got.Boxes); n == 0 || got.Counts["leaf"]+got.Counts["lesion"] != n || len(written.Annotations) != n {
 		t.Errorf("%s, and %d annotations", line, len(written.Annotations))
 	}
-	table, notes, err := perform(predictCommand(), nil, model, labelled, "--csv", "-")
+	table, notes, err := perform(predictCommand(), nil, model, labelled, "--csv", "-", "--assume", "checked")
 	if err != nil || !strings.HasPrefix(table, "name,count_leaf,count_lesion\n") || !strings.Contains(notes, "AP50: 100.0%") {
 		t.Errorf("with its own boxes as labels: %s%s%v", table, notes, err)
 	}
 
 	succeeds(t, fails(predictCommand(), model, photos, "--coco", file, "--threshold", "0.9"))
-	failsWith(t, fails(predictCommand(), model, photos, "--yolo", labels, "--size", "128"), "already has another a.txt")
-	failsWith(t, fails(predictCommand(), model, photos, "--coco", filepath.Join(photos, "a.png")), "exists and may hold labels")
+	succeeds(t, fails(predictCommand(), model, photos, "--yolo", labels, "--size", "128"))
+	for _, name := range []string{file, filepath.Join(labels, "a.txt")} {
+		testfile.Write(t, name, append(read(t, name), "0 0.5 0.5 0.1 0.1\n"...))
+	}
+	failsWith(t, fails(predictCommand(), model, photos, "--yolo", labels), "already has another a.txt")
+	failsWith(t, fails(predictCommand(), model, photos, "--coco", file), "may hold your own work")
+	failsWith(t, fails(predictCommand(), model, photos, "--coco", filepath.Join(photos, "a.png")), "may hold your own work")
 }
 
 // TestLabelsReadBack gives predict its own files as the labels of images whose names recur.
@@ -79,9 +84,7 @@ func TestLabelsReadBack(t *testing.T) {
 	} {
 		model, out := testdense.Folder(t, tt.task), filepath.Join(t.TempDir(), tt.name)
 		succeeds(t, fails(predictCommand(), model, photos, tt.flag, out))
-		if tt.flag != "--yolo" { // whose files have no mark
-			predictSays(t, "4 images with predicted labels", model, photos, "--labels", out)
-		}
+		predictSays(t, "4 images with predicted labels", model, photos, "--labels", out)
 		_, notes, err := perform(predictCommand(), nil, model, photos, "--labels", out, "--assume", "checked")
 		if err != nil || !strings.Contains(notes, ": 100.0%") || !strings.Contains(notes, "on 4 images") {
 			t.Errorf("%s %s: %s%v", tt.task, tt.flag, notes, err)

@@ -189,7 +189,7 @@ func TestMinRecallOfBoxes(t *testing.T) {
 	}
 	usual := leaves()
 	labelled := leaves(fmt.Sprint("--threshold=", usual[len(usual)/2]), "--yolo", filepath.Join(photos, "labels"))
-	p := pointOf(t, model, photos, "--min-recall=leaf=0.7")
+	p := pointOf(t, model, photos, "--min-recall=leaf=0.7", "--assume=checked")
 	if got := len(leaves()); 10*got < 7*len(labelled) || got > len(labelled) || !p.PerImage || *p.FalseAlarms != 0 {
 		t.Errorf("for %d objects it gave %d boxes, and now %d; it said %+v", len(labelled), len(usual), got, p)
 	}

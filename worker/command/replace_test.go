@@ -1,7 +1,9 @@
 package command
 
 import (
+	"bytes"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -68,6 +70,54 @@ func TestCorrectedTableIsNotReplaced(t *testing.T) {
 		testfile.Write(t, file, []byte(corrected))
 		if err := fails(command(), teacher, photos, flag, file); !strings.Contains(fmt.Sprint(err), "--replace") || string(read(t, file)) != corrected {
 			t.Errorf("%s: %v", flag, err)
+		}
+	}
+}
+
+// A table is known by its content, wherever it lies and whatever its time is.
+func TestOwnTableIsReplaced(t *testing.T) {
+	photos := upsAndDowns(t)
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	succeeds(t, fails(predictCommand(), teacher, photos, "--csv", filepath.Join(photos, "answers.csv")))
+	copied := filepath.Join(t.TempDir(), "copy.csv")
+	testfile.Write(t, copied, bytes.ReplaceAll(read(t, filepath.Join(photos, "answers.csv")), []byte("\n"), []byte("\r\n")))
+	succeeds(t, fails(predictCommand(), teacher, photos, "--csv", copied))
+
+	t.Setenv("XDG_CACHE_HOME", t.TempDir()) // as on another machine
+	moved := t.TempDir()
+	succeeds(t, os.CopyFS(moved, os.DirFS(photos)))
+	succeeds(t, fails(predictCommand(), teacher, moved, "--csv", filepath.Join(moved, "answers.csv")))
+}
+
+func TestExportSparesEdits(t *testing.T) {
+	photos := upsAndDowns(t)
+	for _, c := range []struct {
+		target, out, edited string
+		refused             bool
+	}{
+		{"browser", "", "index.html", false},
+		{"browser", "", "student.js", true},
+		{"browser", "", "model.js", true},
+		{"micro", "", "example.cc", false},
+		{"micro", "", "model.h", true},
+		{"micro", "", "labels.txt", false},
+		{"tflite", "model.tflite", "model.txt", false},
+		{"onnxruntime", "model.onnx", "model.txt", false},
+	} {
+		folder := t.TempDir()
+		file, args := filepath.Join(folder, c.edited), []string{teacher, "--for", c.target, "--out", filepath.Join(folder, c.out)}
+		if c.target == "micro" {
+			args = append(args, "--images", photos)
+		}
+		succeeds(t, fails(exportCommand(), append(args, "--rename", "Bag=Tasche")...))
+		succeeds(t, fails(exportCommand(), args...))
+		edit := append(read(t, file), "mine\n"...)
+		testfile.Write(t, file, edit)
+		if err := fails(exportCommand(), args...); (err != nil) != c.refused || !bytes.Equal(read(t, file), edit) || bytes.Contains(edit, []byte("Tasche")) {
+			t.Errorf("%s of %s: %v", c.edited, c.target, err)
+		}
+		if filepath.Ext(file) == ".txt" { // The names no longer fit.
+			failsWith(t, fails(exportCommand(), append(args, "--rename", "Bag=Sac")...), "--replace")
 		}
 	}
 }

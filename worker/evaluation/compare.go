@@ -12,6 +12,7 @@ import (
 
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plural"
+	"pupil/internal/base/stamp"
 	"pupil/internal/base/subset"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/argument"
@@ -219,7 +220,7 @@ func (c *Comparer) measureAll(ctx context.Context, r report.Report, all []conten
 	}
 	r.Cached = c.Cached
 	if c.HTML != "" {
-		if err := disk.Write(c.HTML, 0o644, func(w io.Writer) error { return r.HTML(w) }); err != nil {
+		if err := disk.Write(c.HTML, 0o644, stamp.HTML.Around(func(w io.Writer) error { return r.HTML(w) })); err != nil {
 			return err
 		}
 	}

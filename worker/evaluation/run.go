@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"pupil/internal/base/disk"
+	"pupil/internal/base/stamp"
 	"pupil/internal/evaluate"
 	"pupil/internal/job/setup"
 	"pupil/internal/learn/confidence"
@@ -39,7 +40,7 @@ func Evaluate(ctx context.Context, r *evaluate.Run, o Options) (*evaluate.Report
 	if err != nil || o.HTML == "" {
 		return result, err
 	}
-	return result, disk.Write(o.HTML, 0o644, func(w io.Writer) error { return report.WriteScores(w, r.Job.Spec.Name, result, *c.Mistakes) })
+	return result, disk.Write(o.HTML, 0o644, stamp.HTML.Around(func(w io.Writer) error { return report.WriteScores(w, r.Job.Spec.Name, result, *c.Mistakes) }))
 }
 
 // classifies reports whether a job's student gives answers of its own. Its user then acts on those, and not on its features.

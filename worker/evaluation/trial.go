@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"pupil/internal/base/disk"
+	"pupil/internal/base/stamp"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/images"
 	"pupil/internal/data/partition"
@@ -145,7 +146,7 @@ func (t *Trial) print(result any, text string, page func() (report.Page, error))
 	if t.HTML != "" {
 		p, err := page()
 		if err == nil {
-			err = disk.Write(t.HTML, 0o644, p.HTML)
+			err = disk.Write(t.HTML, 0o644, stamp.HTML.Around(p.HTML))
 		}
 		if err != nil {
 			return err

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 
+	"pupil/internal/base/schema"
 	"pupil/internal/job/wire"
 	"pupil/internal/model"
 	"pupil/internal/net/nn"
@@ -140,7 +141,7 @@ func (v *Verified) summary(ctx context.Context, run storage.Bucket) error {
 		Weights string `json:"weights_sha256"`
 	}
 	if err == nil {
-		err = json.Unmarshal(data, &s)
+		err = schema.One(data, &s)
 	}
 	if err != nil {
 		return fmt.Errorf("%s/%s: %w", run.URL(), wire.SummaryName, err)

@@ -16,6 +16,7 @@ import (
 
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plain"
+	"pupil/internal/base/stamp"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/annotation"
 	"pupil/internal/data/images"
@@ -55,21 +56,10 @@ func (l *Saving) check(t task.Task, inputs []string) error {
 	case l.COCO == "-" || strings.Contains(l.COCO, "://") || inference.IsFolder(l.COCO):
 		return usage.Errorf("--coco is %s; give a local file, such as predicted.json", location.Redact(l.COCO))
 	}
-	if info, err := os.Stat(l.COCO); err != nil || info.Size() == 0 || begins(l.COCO, coco.Opening) && !within(l.COCO, inputs) {
-		return nil
-	}
-	return usage.Errorf("--coco is %s, which exists and may hold labels; give another name, or remove it", l.COCO)
-}
-
-func begins(name, opening string) bool {
-	f, err := os.Open(name)
-	if err != nil {
-		return false
-	}
-	defer f.Close()
-	head := make([]byte, len(opening))
-	_, err = io.ReadFull(f, head)
-	return err == nil && string(head) == opening
+	return inference.CheckRewritable("--coco", l.COCO, func(start []byte) bool {
+		whole, _ := os.ReadFile(l.COCO)
+		return bytes.HasPrefix(start, []byte(coco.Opening)) && (stamp.Has(whole) || !within(l.COCO, inputs)) // Without a stamp, it may have been corrected.
+	})
 }
 
 // within reports whether a local path is one of the inputs, lies in one, or is the folder of one.

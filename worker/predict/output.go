@@ -16,14 +16,15 @@ import (
 	"unicode"
 
 	"pupil/augment"
+	"pupil/internal/base/charset"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/plain"
 	"pupil/internal/base/subset"
 	"pupil/internal/base/usage"
 	"pupil/internal/data/images"
+	"pupil/internal/data/spelling"
 	"pupil/internal/model"
 	"pupil/internal/model/inference"
-	"pupil/internal/model/table"
 	"pupil/internal/task"
 	"pupil/internal/task/coco"
 	"pupil/storage"
@@ -95,7 +96,7 @@ func (o *output) withTable(file string, columns []string, run func() error) erro
 		header = append(header, videoColumns...)
 	}
 	for i, name := range header {
-		header[i] = table.Cell(name)
+		header[i] = spelling.Guard(name)
 	}
 	var failed error // of run, which is no fault of the file
 	write := func(w io.Writer) error {
@@ -126,7 +127,7 @@ func isTable(start []byte, columns []string) bool {
 		return false
 	}
 	optional := append([]string{"drawing", "unsure", "sorted"}, videoColumns...)
-	same := slices.EqualFunc(header[1:][:len(columns)], columns, func(has, column string) bool { return has == table.Cell(column) })
+	same := slices.EqualFunc(header[1:][:len(columns)], columns, func(has, column string) bool { return has == spelling.Guard(column) })
 	return same && len(subset.Without(header[1+len(columns):], optional)) == 0
 }
 
@@ -195,7 +196,7 @@ func (o *output) report(ctx context.Context, record task.Record, fields []string
 	for _, line := range lines {
 		line = slices.Concat([]string{lineName(record)}, line, fields)
 		for i, field := range line {
-			line[i] = plain.Text(field)
+			line[i] = plain.Text(charset.Escape(field))
 		}
 		if _, err := fmt.Fprintln(o.lines, strings.Join(line, "\t")); err != nil {
 			return err
@@ -219,19 +220,19 @@ func (o *output) draw(ctx context.Context, p task.Prediction, r model.Result) (s
 
 // tableRow escapes text that a spreadsheet would take for a formula. Negative numbers stay numbers.
 func (o *output) tableRow(r task.Record, cells []any) []string {
-	row := []string{table.Cell(r.Name)}
+	row := []string{spelling.Guard(r.Name)}
 	for _, cell := range cells {
 		switch cell := cell.(type) {
 		case nil:
 			row = append(row, "")
 		case string:
-			row = append(row, table.Cell(cell))
+			row = append(row, spelling.Guard(cell))
 		default:
 			row = append(row, fmt.Sprint(cell))
 		}
 	}
 	if o.drawings != nil {
-		row = append(row, table.Cell(r.Drawing))
+		row = append(row, spelling.Guard(r.Drawing))
 	}
 	return row
 }

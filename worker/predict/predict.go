@@ -103,10 +103,7 @@ func (p *run) answer(ctx context.Context, inputs []string, sorter *sorter, prepa
 		return err
 	}
 	if p.CSV != "" && p.CSV != "-" && !p.Replace {
-		labelled := len(set.Classes) > 0
-		own := func(start []byte) bool {
-			return isTable(start, form.Columns) && !(labelled && within(p.CSV, inputs)) && inference.Untouched(p.CSV)
-		}
+		own := func(start []byte) bool { return isTable(start, form.Columns) && inference.Untouched(p.CSV) }
 		if err := inference.CheckReplaceable("--csv", p.CSV, own); err != nil {
 			return err
 		}

@@ -20,9 +20,9 @@ import (
 	"pupil/internal/data/classname"
 	"pupil/internal/data/glob"
 	"pupil/internal/data/images"
+	"pupil/internal/data/spelling"
 	"pupil/internal/data/xmp"
 	"pupil/internal/model/inference"
-	"pupil/internal/model/table"
 	"pupil/internal/task"
 	"pupil/worker/predict/filing"
 	"pupil/worker/predict/sidecar"
@@ -235,7 +235,7 @@ func (s *sorter) columns() []string {
 }
 
 func (s *sorter) cells(r task.Record) []string {
-	return []string{strconv.FormatBool(r.Unsure), table.Cell(strings.Join(r.Sorted, ";"))}[:len(s.columns())]
+	return []string{strconv.FormatBool(r.Unsure), spelling.Guard(strings.Join(r.Sorted, ";"))}[:len(s.columns())]
 }
 
 // finish prints the summary and completes a move, unless the predictions have failed.

@@ -12,9 +12,9 @@ import (
 	"pupil/internal/base/progress"
 	"pupil/internal/data/framename"
 	"pupil/internal/data/images"
+	"pupil/internal/data/spelling"
 	"pupil/internal/data/video"
 	"pupil/internal/model"
-	"pupil/internal/model/table"
 	"pupil/internal/task"
 	"pupil/internal/task/timeline"
 )
@@ -147,7 +147,7 @@ func (o *output) videoCells(r task.Record) []string {
 	case !o.video:
 		return nil
 	case isClip:
-		return []string{"", fmt.Sprint(seen.Frames), table.Cell(seen.Text(spans))}
+		return []string{"", fmt.Sprint(seen.Frames), spelling.Guard(seen.Text(spans))}
 	case r.Time != nil:
 		return []string{fmt.Sprintf("%.3f", *r.Time), "", ""}
 	}

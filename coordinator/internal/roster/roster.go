@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 
 	"pupil/internal/base/disk"
+	"pupil/internal/base/schema"
 )
 
 // Member says where a coordinator is.
@@ -93,7 +94,7 @@ func Load(folder string) (r Record, err error) {
 	if err != nil {
 		return r, err
 	}
-	if err := json.Unmarshal(data, &r); err != nil {
+	if err := schema.One(data, &r); err != nil {
 		return r, fmt.Errorf("%s is damaged: %w; restore it, or replace this coordinator", File(folder), err)
 	}
 	return r, nil

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"pupil/coordinator/plan/intent"
+	"pupil/internal/base/schema"
 	"pupil/internal/job"
 	"pupil/internal/job/learned"
 	"pupil/internal/zoo/lookup"
@@ -111,7 +112,7 @@ func read(ctx context.Context, folder storage.Bucket, name string) (Flags, error
 	var s stored
 	data, err := storage.ReadAll(ctx, folder, name, 16<<20)
 	if err == nil {
-		err = json.Unmarshal(data, &s)
+		err = schema.One(data, &s)
 	}
 	if err != nil && !errors.Is(err, storage.ErrNotFound) {
 		return nil, fmt.Errorf("%s/%s: %w", folder.URL(), name, err)

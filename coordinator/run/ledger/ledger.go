@@ -3,13 +3,13 @@ package ledger
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 
 	"pupil/coordinator/api"
 	"pupil/coordinator/audit"
 	"pupil/coordinator/cluster"
+	"pupil/internal/base/schema"
 	"pupil/internal/base/usage"
 	"pupil/internal/evaluate"
 	"pupil/internal/job"
@@ -79,7 +79,7 @@ func OfFolder(ctx context.Context, folder string) (*job.Spec, audit.Ledger, erro
 	data, err = storage.ReadAll(ctx, b, wire.SummaryName, api.MaxBody)
 	if err == nil {
 		var done evaluate.Summary
-		err = json.Unmarshal(data, &done)
+		err = schema.One(data, &done)
 		l.Committed = done.Steps
 		if done.PlannedSteps > 0 {
 			l.Shortened = done.TotalSteps

@@ -19,6 +19,7 @@ import (
 	"pupil/coordinator/plan/settings"
 	"pupil/coordinator/raftlog"
 	"pupil/internal/base/disk"
+	"pupil/internal/base/schema"
 	"pupil/internal/base/system"
 	"pupil/internal/job"
 	"pupil/internal/job/runfile"
@@ -289,7 +290,7 @@ func flatten(s *job.Spec) (map[string]string, error) {
 		return nil, err
 	}
 	var tree any
-	if err := json.Unmarshal(data, &tree); err != nil {
+	if err := schema.One(data, &tree); err != nil {
 		return nil, err
 	}
 	out := map[string]string{}

@@ -5,7 +5,6 @@ package local
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -21,6 +20,7 @@ import (
 	"pupil/coordinator/raftlog"
 	"pupil/coordinator/stage"
 	"pupil/internal/base/pause"
+	"pupil/internal/base/schema"
 	"pupil/internal/base/system"
 	"pupil/internal/evaluate"
 	"pupil/internal/job"
@@ -176,7 +176,7 @@ func (r *run) summary(ctx context.Context, name string) (*evaluate.Summary, erro
 		return nil, err
 	}
 	var s evaluate.Summary
-	if err := json.Unmarshal(data, &s); err != nil {
+	if err := schema.One(data, &s); err != nil {
 		return nil, fmt.Errorf("%s in %s: %w", name, r.where, err)
 	}
 	return &s, nil

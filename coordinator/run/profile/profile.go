@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"pupil/internal/base/disk"
+	"pupil/internal/base/schema"
 	"pupil/internal/ops/certificate"
 	"pupil/internal/ops/invitation"
 )
@@ -55,7 +56,7 @@ func (p Profile) Save() (err error) {
 func load() (p Profile, err error) {
 	data, err := os.ReadFile(File())
 	if err == nil {
-		err = json.Unmarshal(data, &p)
+		err = schema.One(data, &p)
 	}
 	return p, err
 }

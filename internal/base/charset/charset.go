@@ -1,13 +1,14 @@
-// Package charset turns bytes into text. Text is UTF-8, or what its byte-order mark says, or in an encoding that the user names. Nothing is guessed.
+// Package charset turns bytes into text. Text is UTF-8, or in the encoding that the file or the user names. Nothing is guessed.
 package charset
 
 import (
 	"bytes"
+	"encoding/hex"
 	"errors"
 	"fmt"
+	"regexp"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding/htmlindex"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 )
@@ -38,23 +39,13 @@ func UTF8(data []byte) ([]byte, error) {
 	return nil, fmt.Errorf("%w: line %d is not UTF-8; save the file as UTF-8", ErrEncoding, number)
 }
 
-// Decode reads a file of labels. encoding is the value of --label-encoding: a WHATWG name such as windows-1250, or "" for UTF-8. A byte-order mark overrides it.
+// Decode reads a file of labels, all of which must be readable. See Read.
 func Decode(data []byte, encoding string) ([]byte, error) {
-	e, err := htmlindex.Get(encoding)
-	if encoding == "" || e == unicode.UTF8 {
-		if data, err = UTF8(data); err != nil {
-			return nil, fmt.Errorf("%w, or give its encoding, such as --label-encoding windows-1252", err)
-		}
-		return data, nil
+	t := Read(data, encoding)
+	if t.fault != nil {
+		return nil, t.fault
 	}
-	if err != nil {
-		return nil, fmt.Errorf("unknown encoding %q; use a web encoding name such as windows-1250, windows-1251, shift_jis or gbk", encoding)
-	}
-	text, _, err := transform.Bytes(unicode.BOMOverride(e.NewDecoder()), data)
-	if before, _, invalid := bytes.Cut(text, []byte("\ufffd")); invalid {
-		return nil, fmt.Errorf("%w: line %d has bytes that are invalid in %s; check --label-encoding", ErrEncoding, 1+bytes.Count(before, []byte("\n")), encoding)
-	}
-	return text, err
+	return t.Bytes, nil
 }
 
 // Escape makes a file's name valid UTF-8. Each invalid byte becomes U+FFFD and two hexadecimal digits, so that different names stay different.
@@ -71,6 +62,16 @@ func Escape(name string) string {
 		name = name[size:]
 	}
 	return string(out)
+}
+
+var escaped = regexp.MustCompile("\ufffd[89A-F][0-9A-F]")
+
+// Unescape returns the bytes that Escape has replaced.
+func Unescape(text string) string {
+	return escaped.ReplaceAllStringFunc(text, func(mark string) string {
+		b, _ := hex.DecodeString(mark[len(mark)-2:]) // The expression has only digits there.
+		return string(b)
+	})
 }
 
 // Lines prepares a text of numbers or file names to be read by lines. It calls Unmark and Escape, and puts an LF where old Macs have a lone CR.

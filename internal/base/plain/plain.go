@@ -8,10 +8,10 @@ import (
 	"unicode/utf8"
 )
 
-// Text replaces all control characters, so the result is one line.
+// Text replaces all control characters, so the result is one line. It keeps wide spaces and the joiners that Persian names and emoji need.
 func Text(s string) string {
 	return strings.Map(func(r rune) rune {
-		if !unicode.IsPrint(r) {
+		if !unicode.IsGraphic(r) && !unicode.Is(unicode.Join_Control, r) {
 			return unicode.ReplacementChar
 		}
 		return r

@@ -29,6 +29,13 @@ func TestLine(t *testing.T) {
 	}
 }
 
+func TestTextKeepsNames(t *testing.T) {
+	const names = "白\u3000猫 5\u00a0kg گربه\u200cها"
+	if got := plain.Text(names + "\u202e\u2028"); got != names+"\ufffd\ufffd" {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestShort(t *testing.T) {
 	got := plain.Short("where: " + strings.Repeat("é", 90_000) + "; what to do\nshort")
 	if len(got) > 820 || !utf8.ValidString(got) || !strings.HasPrefix(got, "where: é") || !strings.HasSuffix(got, "é; what to do\nshort") {

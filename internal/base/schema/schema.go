@@ -3,11 +3,9 @@
 package schema
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 
 	"pupil/internal/base/plain"
 	"pupil/internal/base/version"
@@ -55,16 +53,6 @@ func Check(got, oldest, newest int) error {
 	return nil
 }
 
-// One decodes exactly one JSON value, and ignores unknown fields.
-func One(data []byte, v any) error { return one(json.NewDecoder(bytes.NewReader(data)), v) }
-
-// Typed decodes exactly one JSON value that a person may have typed: a field that v lacks is an error.
-func Typed(data []byte, v any) error {
-	d := json.NewDecoder(bytes.NewReader(data))
-	d.DisallowUnknownFields()
-	return one(d, v)
-}
-
 // Config decodes a network's config.json. A file without provenance may be hand-written, so it is decoded strictly, as by Typed.
 func Config(data []byte, v any) error {
 	var c struct {
@@ -94,16 +82,4 @@ func DecodeWithTask(data []byte, base int, v any) error {
 	}
 	_ = One(data, &head) // Decode reports what is wrong
 	return Decode(data, ForTask(base, head.Task), v)
-}
-
-func one(d *json.Decoder, v any) error {
-	if err := d.Decode(v); errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return fmt.Errorf("it is truncated: %w", err)
-	} else if err != nil {
-		return err
-	}
-	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return errors.New("extra data after the JSON value")
-	}
-	return nil
 }

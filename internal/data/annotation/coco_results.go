@@ -16,6 +16,7 @@ import (
 
 	"pupil/augment/filetype"
 	"pupil/internal/base/charset"
+	"pupil/internal/base/schema"
 	"pupil/internal/data/pairing"
 	"pupil/internal/data/target"
 )
@@ -41,10 +42,12 @@ func (r cocoResult) byUltralytics() bool {
 type instances struct {
 	cocoIndex
 	file File
+
+	unreadable error // about the names of its categories
 }
 
 // readInstances finds such files among others.
-func readInstances(ctx context.Context, files []File) (all []*instances) {
+func readInstances(ctx context.Context, files []File, encoding string) (all []*instances) {
 	for _, f := range files {
 		if filetype.Ending(f.Path) != ".json" {
 			continue
@@ -52,8 +55,12 @@ func readInstances(ctx context.Context, files []File) (all []*instances) {
 		if head, err := f.Folder.Head(ctx, f.Path, min(f.Size, 256)); err != nil || opens(head, "[") || opens(head, PredictedCOCO) {
 			continue
 		}
-		in := &instances{file: f}
-		if data, err := f.read(ctx); err == nil && json.Unmarshal(charset.Lines(data), &in.cocoIndex) == nil && len(in.Images)+len(in.Categories) > 0 {
+		data, err := f.read(ctx)
+		in, text := &instances{file: f}, charset.Read(data, encoding)
+		if err == nil && json.Unmarshal(text.Bytes, &in.cocoIndex) == nil && len(in.Images)+len(in.Categories) > 0 {
+			if err := text.Check(in.list().ordered()...); err != nil {
+				in.unreadable = fmt.Errorf("%s: %w", f, err)
+			}
 			all = append(all, in)
 		}
 	}
@@ -70,7 +77,7 @@ func (s *Set) parseResults(data []byte, where string) (*document, error) {
 	for n := 1; decoder.More(); n++ {
 		var r cocoResult
 		if err := decoder.Decode(&r); err != nil {
-			return nil, fmt.Errorf("result %d: %w; write it again", n, err)
+			return nil, fmt.Errorf("result %d: %w; write it again", n, schema.Mistyped(err, ""))
 		} else if r.Image == "" && r.File == "" || r.Category == "" && r.Name == "" || !r.hasShape() && len(r.Poly) != 8 || r.Score == nil {
 			return nil, fmt.Errorf("result %d needs an image_id, a category_id, a bbox and a score", n)
 		}

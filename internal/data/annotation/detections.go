@@ -109,7 +109,7 @@ func LooksDetected(name string, head []byte) bool {
 func ReadDetections(ctx context.Context, files Files, o DetectionOptions) (*Detections, error) {
 	r := &results{DetectionOptions: o, numbers: map[int]bool{}, astray: map[string]error{}}
 	if filetype.Ending(files.Others[0].Path) == ".json" && len(files.Others) == 1 {
-		r.instances = readInstances(ctx, files.Lists)
+		r.instances = readInstances(ctx, files.Lists, files.Columns.Encoding)
 	}
 	s, err := find(ctx, files, r)
 	if err != nil {

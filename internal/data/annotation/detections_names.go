@@ -150,7 +150,7 @@ func (s *Set) listsOfDetected(file File, used []int) (lists []*classList) {
 }
 
 func (in *instances) list() *classList {
-	l := &classList{file: in.file, dataset: in, names: map[int]string{}}
+	l := &classList{file: in.file, dataset: in, names: map[int]string{}, fault: in.unreadable}
 	for _, c := range in.Categories {
 		if n, err := strconv.Atoi(string(c.ID)); err == nil {
 			l.names[n] = className(string(c.Name))

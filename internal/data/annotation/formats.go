@@ -2,8 +2,6 @@ package annotation
 
 import (
 	"bytes"
-	"cmp"
-	"encoding/json"
 	"encoding/xml"
 	"errors"
 	"fmt"
@@ -15,7 +13,9 @@ import (
 
 	"pupil/augment/filetype"
 	"pupil/internal/base/charset"
+	"pupil/internal/base/schema"
 	"pupil/internal/data/classname"
+	"pupil/internal/data/pairing"
 )
 
 // drawing is the shapes on one image.
@@ -57,14 +57,32 @@ func (s *Set) parse(data []byte, f File, list *classList) (*document, error) {
 	case slices.Contains(tableEndings, ending):
 		return s.parseTable(data, f.String())
 	}
-	text, err := charset.Decode(data, s.columns.Encoding)
-	if err == nil {
-		return s.parseText(charset.Lines(text), f)
+	text := charset.Read(data, s.columns.Encoding)
+	doc, err := s.parseText(charset.Lines(text.Bytes), f)
+	if doc == nil || err != nil { // The encoding of an unrelated file does not matter.
+		return nil, text.Explain(err)
 	}
-	if d, failed := s.parseText(charset.Lines(data), f); d == nil && failed == nil {
-		return nil, nil // The encoding of an unrelated file does not matter.
+	return s.readable(doc, text, doc.single && s.index.Paths().Namesakes(pairing.Label{Path: f.Path, File: true}) > 0)
+}
+
+// readable returns a document unless one of its classes is not in the text's encoding. So must be the names of its images, unless its file is named after one.
+func (s *Set) readable(doc *document, text charset.Text, namedAfter bool) (*document, error) {
+	err := text.Check(doc.classes...)
+	for _, d := range doc.drawings {
+		if err == nil && !namedAfter {
+			err = s.index.CheckName(text, d.image)
+		}
+		for i := 0; i < len(d.shapes) && err == nil; i++ {
+			err = text.Check(d.shapes[i].class)
+		}
+		if err == nil {
+			err = text.Check(d.present...)
+		}
 	}
-	return nil, fmt.Errorf("%s: %w", f, err)
+	if err != nil {
+		return nil, err
+	}
+	return doc, nil
 }
 
 // parseText is parse for JSON and XML in UTF-8.
@@ -131,17 +149,12 @@ func (d *drawing) setSize(width, height float64) {
 // maxSide bounds the sizes in label files.
 const maxSide = 1 << 20
 
-// decodeJSON says in which line an error is.
+// decodeJSON adds advice to the errors of schema.One.
 func decodeJSON(data []byte, v any) error {
-	err := json.Unmarshal(data, v)
-	line := func(offset int64) int { return 1 + bytes.Count(data[:min(offset, int64(len(data)))], []byte("\n")) }
-	if e, ok := errors.AsType[*json.SyntaxError](err); ok {
-		return fmt.Errorf("line %d: %w; export it again", line(e.Offset), err)
+	if err := schema.One(data, v); err != nil {
+		return fmt.Errorf("%w; export it again", err)
 	}
-	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return fmt.Errorf("line %d: %s cannot be a JSON %s; export it again", line(e.Offset), cmp.Or(strings.TrimPrefix(e.Field, "cocoIndex."), "the file"), e.Value)
-	}
-	return err
+	return nil
 }
 
 // opens reports whether a JSON text begins with a certain bracket.

@@ -90,7 +90,7 @@ func TestShapes(t *testing.T) {
 		"COCO, box as outline": one("a.json", coco(`"bbox":[1,1,3,2],"segmentation":[[1,1,4,1,4,3,1,3]]`), box, ""),
 		"COCO, point":          one("a.json", coco(`"keypoints":[2,2,2,0,0,0]`), point, "guessed"),
 		"COCO, short runs":     one("a.json", coco(`"segmentation":{"size":[4,5],"counts":[5,2]}`), "error", "annotation 9: its runs add up to 7"),
-		"COCO, cut short":      {files{"1.png": p, "a.json": coco(`"bbox":[1,1,3,2]`)[:210]}, asBoxes, "error", "a.json: line 2"},
+		"COCO, cut short":      {files{"1.png": p, "a.json": coco(`"bbox":[1,1,3,2]`)[:210]}, asBoxes, "error", "a.json: it is truncated"},
 		"LabelMe":              one("1.json", labelMe(`{"label":"a","shape_type":"rectangle","points":[[4,3],[1,1]]},{"label":"a","shape_type":"line"}`), box, "shape 2"),
 		"LabelMe, point":       one("1.json", labelMe(`{"label":"a","shape_type":"point","points":[[2,2]]}`), point, ""),
 		"CVAT":                 one("a.xml", cvat(`<box label="a" xtl="1" ytl="1" xbr="4" ybr="3"/>`), box, "CVAT"),

@@ -84,10 +84,7 @@ func readLists(ctx context.Context, files []File, encoding string) (lists []*cla
 		l := &classList{file: f, names: map[int]string{}, colours: map[colour]string{}}
 		data, err := f.read(ctx)
 		if err == nil {
-			data, err = charset.Decode(data, encoding)
-		}
-		if err == nil {
-			err = l.parse(charset.Lines(data))
+			err = l.decode(data, encoding)
 		}
 		if err != nil {
 			l.fault = fmt.Errorf("%s: %w", f, err)
@@ -115,6 +112,15 @@ func (s *Set) listFor(label File) (nearest *classList) {
 		}
 	}
 	return nearest
+}
+
+// decode parses a file's bytes. Only its names must be readable.
+func (l *classList) decode(data []byte, encoding string) error {
+	text := charset.Read(data, encoding)
+	if err := l.parse(charset.Lines(text.Bytes)); err != nil || len(l.names) == 0 {
+		return text.Explain(err)
+	}
+	return text.Check(l.ordered()...)
 }
 
 func (l *classList) parse(data []byte) error {

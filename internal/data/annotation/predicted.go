@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"slices"
 
+	"pupil/internal/base/schema"
 	"pupil/internal/data/target"
 )
 
@@ -25,7 +27,7 @@ func parsePredicted(data []byte, where string) (*document, error) {
 		if line++; len(bytes.TrimSpace(text)) == 0 {
 			continue
 		} else if err := json.Unmarshal(text, &image); err != nil {
-			return nil, fmt.Errorf("line %d: %w; correct it", line, err)
+			return nil, fmt.Errorf("line %d: %w; correct it", line, schema.Mistyped(err, ""))
 		}
 		d := &drawing{image: image.Name, where: atLine(where, line), predicted: true}
 		for _, b := range image.Boxes {
@@ -34,4 +36,23 @@ func parsePredicted(data []byte, where string) (*document, error) {
 		doc.drawings = append(doc.drawings, d)
 	}
 	return doc, nil
+}
+
+// markEmptyPredictions marks YOLO's empty files, which have no room for a mark, if pupil predict has written others in their folder. A folder of only empty
+// files follows the other folders.
+func markEmptyPredictions(folders [][]*candidate) {
+	predicted := func(c *candidate) bool { return c.document != nil && c.format == formatYOLO && c.drawings[0].predicted }
+	if !slices.ContainsFunc(slices.Concat(folders...), predicted) {
+		return
+	}
+	for _, folder := range folders {
+		if slices.ContainsFunc(folder, (*candidate).hasLabels) && !slices.ContainsFunc(folder, predicted) {
+			continue
+		}
+		for _, c := range folder {
+			if c.document != nil && c.format == formatYOLO && c.Size == 0 {
+				c.drawings[0].predicted = true
+			}
+		}
+	}
 }

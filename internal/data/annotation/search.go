@@ -57,6 +57,7 @@ func (s *Set) findDrawings(ctx context.Context, files []File) error {
 			found = append(found, group)
 		}
 	}
+	markEmptyPredictions(found)
 	s.pairByFileName(slices.Concat(found...))
 	var entries []entry
 	for _, group := range found {

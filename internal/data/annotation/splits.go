@@ -59,21 +59,25 @@ type Listing struct {
 	Used   []File
 	Notes  []string
 
-	root   string
-	images []string
-	index  *labelfile.Index
+	Unreadable error // the charset.ErrEncoding of a file that may hold images out
+
+	encoding string
+	root     string
+	images   []string
+	index    *labelfile.Index
 }
 
 // ListedSplits reads the folders and lists that Ultralytics' data.yaml or Darknet's obj.data names, and lists such as ImageSets/Main/val.txt.
-func ListedSplits(ctx context.Context, root string, images []string, files []File) *Listing {
-	l := &Listing{Splits: make([]string, len(images)), root: root, images: images}
+func ListedSplits(ctx context.Context, root string, images []string, files []File, encoding string) *Listing {
+	l := &Listing{Splits: make([]string, len(images)), encoding: encoding, root: root, images: images}
 	lists := where(files, func(f File) bool { return filetype.Ending(f.Path) == ".txt" && f.Size > 0 })
 	named := map[string]bool{}
-	if config, entries := readSplitConfig(ctx, files); entries != nil {
+	if config, text, entries := l.readConfig(ctx, files); entries != nil {
 		for _, split := range []string{splitname.Train, splitname.Test, splitname.Validation} {
 			for _, entry := range entries[split] {
 				found := l.take(ctx, split, path.Dir(config.Path), entry, lists)
 				if named[split] = named[split] || found; !found && HeldOut(split) {
+					l.checkName(config, text, entry)
 					l.Notes = append(l.Notes, fmt.Sprintf("%s names %.200s as %s, but none of the images is there", config, entry, split))
 				}
 			}
@@ -93,8 +97,8 @@ func ListedSplits(ctx context.Context, root string, images []string, files []Fil
 
 var darknetLine = regexp.MustCompile(`(?m)^\s*(train|valid)\s*=\s*(.*?)\s*$`)
 
-// readSplitConfig returns the paths that the first file with such keys gives for each split.
-func readSplitConfig(ctx context.Context, files []File) (File, map[string][]string) {
+// readConfig returns the paths that the first file with such keys gives for each split.
+func (l *Listing) readConfig(ctx context.Context, files []File) (File, charset.Text, map[string][]string) {
 	const most, largest = 16, 1 << 20
 	configs := where(files, func(f File) bool {
 		return slices.Contains([]string{".yaml", ".yml", ".data"}, filetype.Ending(f.Path)) && f.Size <= largest
@@ -102,7 +106,8 @@ func readSplitConfig(ctx context.Context, files []File) (File, map[string][]stri
 	slices.SortStableFunc(configs, func(a, b File) int { return cmp.Compare(strings.Count(a.Path, "/"), strings.Count(b.Path, "/")) })
 	for _, f := range configs[:min(most, len(configs))] {
 		data, _ := f.read(ctx) // without it, images are held out as usual
-		data, entries := charset.Lines(data), map[string][]string{}
+		text := charset.Read(data, l.encoding)
+		data, entries := charset.Lines(text.Bytes), map[string][]string{}
 		var keys map[string]yaml.Node
 		if filetype.Ending(f.Path) != ".data" && yaml.Unmarshal(data, &keys) == nil && keys["names"].Kind != 0 {
 			for _, key := range []string{"train", "val", "valid", "validation", "test"} {
@@ -118,10 +123,10 @@ func readSplitConfig(ctx context.Context, files []File) (File, map[string][]stri
 			}
 		}
 		if len(entries) > 0 {
-			return f, entries
+			return f, text, entries
 		}
 	}
-	return File{}, nil
+	return File{}, charset.Text{}, nil
 }
 
 // take puts the images of a folder or list into a split, and reports whether there are any. The path may be that of another machine, so it loses
@@ -185,14 +190,17 @@ func (l *Listing) indexed() *labelfile.Index {
 // read puts the images of a list into a split, and reports whether there are any. A doubtful list must consist mostly of them.
 func (l *Listing) read(ctx context.Context, split string, list File, doubtful bool) bool {
 	data, _ := list.read(ctx) // without it, images are held out as usual
-	index := l.indexed()
+	index, text := l.indexed(), charset.Read(data, l.encoding)
 	images := index.Paths().Pair(func(yield func(pairing.Label) bool) {
-		for line := range strings.Lines(string(charset.Lines(data))) {
-			label := pairing.Label{Path: index.Spell(strings.TrimSpace(line)), Near: path.Dir(list.Path), Split: split}
-			if first, _, more := strings.Cut(strings.TrimSpace(line), " "); more && filetype.Picture(first) { // its mask or class follows
-				label.Path = index.Spell(first)
+		for line := range strings.Lines(string(charset.Lines(text.Bytes))) {
+			name := strings.TrimSpace(line)
+			if first, _, more := strings.Cut(name, " "); more && filetype.Picture(first) { // its mask or class follows
+				name = first
 			}
-			if label.Path != "" && !yield(label) {
+			if !doubtful && HeldOut(split) {
+				l.checkName(list, text, name)
+			}
+			if label := (pairing.Label{Path: index.Spell(name), Near: path.Dir(list.Path), Split: split}); label.Path != "" && !yield(label) {
 				return
 			}
 		}
@@ -206,6 +214,16 @@ func (l *Listing) read(ctx context.Context, split string, list File, doubtful bo
 	}
 	l.Used = append(l.Used, list)
 	return true
+}
+
+// checkName notes the first name that would be lost for its encoding.
+func (l *Listing) checkName(f File, text charset.Text, name string) {
+	if l.Unreadable != nil {
+		return
+	}
+	if err := l.indexed().CheckName(text, name); err != nil {
+		l.Unreadable = fmt.Errorf("%s: %w", f, err)
+	}
 }
 
 // put keeps an image held out once any file says so, since trainval has the images of val too.

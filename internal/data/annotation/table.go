@@ -10,7 +10,6 @@ import (
 
 	"pupil/augment/filetype"
 	"pupil/internal/base/bounded"
-	"pupil/internal/base/charset"
 	"pupil/internal/data/labelfile"
 	"pupil/internal/data/spelling"
 	"pupil/internal/data/splitname"
@@ -62,7 +61,7 @@ type boxTable struct {
 	box []int // four columns, or one with a list
 	notation
 	image, class, split, crowd, score, width, height int
-	header                                           bool
+	headers                                          []string // nil: it has none
 }
 
 // tableRow is a row that names an image.
@@ -77,12 +76,7 @@ type tableRow struct {
 // parseTable reads a table with a row for each box. It returns nil, nil for another table.
 func (s *Set) parseTable(data []byte, where string) (*document, error) {
 	const patience = 20 // rows above the header
-	all, err := labelfile.Rows(data, s.columns.Encoding)
-	if errors.Is(err, charset.ErrEncoding) && !s.chosen && s.columns.Encoding == "" { // It matters only if the table has boxes.
-		if d, failed := s.parseTable(charset.Lines(data), where); d != nil || failed != nil {
-			return nil, fmt.Errorf("%s: %w", where, err)
-		}
-	}
+	all, text, err := labelfile.Rows(data, s.columns.Encoding)
 	if err != nil {
 		if bounded.Refused(err) || s.chosen {
 			return nil, err
@@ -95,8 +89,8 @@ func (s *Set) parseTable(data []byte, where string) (*document, error) {
 	for line, row := range all {
 		if t == nil {
 			if t, err = findBoxColumns(row, s.columns); err != nil || t == nil && skipped == patience {
-				return nil, err
-			} else if skipped++; t == nil || t.header {
+				return nil, text.Explain(err)
+			} else if skipped++; t == nil || t.headers != nil {
 				continue
 			}
 		}
@@ -121,9 +115,15 @@ func (s *Set) parseTable(data []byte, where string) (*document, error) {
 		return nil, nil
 	}
 	if t.class < 0 {
+		if err := text.Check(t.headers...); err != nil { // One of them may be the word for class.
+			return nil, err
+		}
 		s.remarks.say("%s has no column called class or label, so all its boxes are of one class; choose a column with --label-columns", where)
 	}
-	return doc, t.draw(rows)
+	if err := t.draw(rows); err != nil {
+		return nil, err
+	}
+	return s.readable(doc, text, false)
 }
 
 func cell(row []string, i int) string {
@@ -139,7 +139,7 @@ func findBoxColumns(row []string, chosen labelfile.Columns) (*boxTable, error) {
 	for i, name := range row {
 		header[i] = labelfile.Fold(name[strings.LastIndex(name, ".")+1:])
 	}
-	t := &boxTable{header: true}
+	t := &boxTable{headers: slices.Clone(row)}
 	find := func(names string) int {
 		for name := range strings.FieldsSeq(names) {
 			if i := slices.Index(header, name); i >= 0 && !slices.Contains(t.box, i) {

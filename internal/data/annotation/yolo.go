@@ -24,7 +24,7 @@ func parseYOLO(data []byte, where string, list *classList) *document {
 
 // parseRows is parseYOLO with any meaning of a line's numbers.
 func parseRows(data []byte, where string, shapeOf func([]float64) (shape, error)) *document {
-	d := &drawing{where: where, relative: true}
+	d := &drawing{where: where, relative: true, predicted: target.ArePredictedBoxes(data)}
 	line, numeric := 0, false
 	for text := range strings.Lines(string(data)) {
 		line++

@@ -93,7 +93,9 @@ func (r *reader) open(ctx context.Context, arg string) (images.Part, error) {
 			return images.Part{}, err
 		}
 	} else if (len(parts[0].Classes) > 0 || targeted) && !r.groupAsTrained(ctx, parts) {
-		intake.DetectGroups(ctx, parts, r.Options.Options, func(string) {})
+		if _, err := intake.DetectGroups(ctx, parts, r.Options.Options, func(string) {}); err != nil {
+			r.Say("note: " + err.Error()) // The answers do not depend on them.
+		}
 	}
 	return sourcePart(arg, r.choose(parts), r.Say)
 }

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 
+	"pupil/internal/base/schema"
 	"pupil/internal/data/imagefile"
 	"pupil/storage"
 )
@@ -99,7 +100,7 @@ func (d *Dataset) Originals(ctx context.Context) (map[string]string, error) {
 func (d *Dataset) readRecord(ctx context.Context, key string, into any) error {
 	data, err := storage.ReadAll(ctx, d.bucket, key, maxIndex)
 	if err == nil {
-		err = json.Unmarshal(data, into)
+		err = schema.One(data, into)
 	}
 	if err != nil && !errors.Is(err, storage.ErrNotFound) {
 		return fmt.Errorf("%s in %s: %w", key, d.bucket.URL(), err)

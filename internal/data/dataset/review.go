@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"pupil/internal/base/schema"
 	"pupil/storage"
 )
 
@@ -70,7 +71,7 @@ func (d *Dataset) storedReview(ctx context.Context, test *Dataset) (r Review, er
 		return r, nil
 	}
 	if err == nil {
-		err = json.Unmarshal(data, &r)
+		err = schema.One(data, &r)
 	}
 	if err == nil && (r.Scenes < 0 || r.Scenes > r.Alike || r.Alike > 1 || r.Leaked < 0) {
 		err = errors.New("its values are out of range")

@@ -3,11 +3,13 @@ package intake
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"path"
 	"slices"
 	"strings"
 
+	"pupil/internal/base/charset"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/dataset"
@@ -39,7 +41,8 @@ func UseGroups(ctx context.Context, p dataset.Parts, rule string, o source.Optio
 	case NoGroups:
 		p.Ungroup()
 	case "":
-		DetectGroups(ctx, p, o, say)
+		_, err := DetectGroups(ctx, p, o, say)
+		return err
 	default:
 		if err := FindGroups(ctx, p, rule, o); err != nil {
 			return fmt.Errorf("--groups: %w", err)
@@ -49,26 +52,33 @@ func UseGroups(ctx context.Context, p dataset.Parts, rule string, o source.Optio
 }
 
 // DetectGroups is FindGroups for a column or a part of the paths that plainly names patients, days or the like. It says what it has found, and returns the
-// rule, or "" if there is none. Packed images keep theirs.
-func DetectGroups(ctx context.Context, p dataset.Parts, o source.Options, say func(string)) string {
+// rule, or "" if there is none. Packed images keep theirs. It fails if a table has groups that cannot be read.
+func DetectGroups(ctx context.Context, p dataset.Parts, o source.Options, say func(string)) (string, error) {
+	const unreadable = "groups in %w"
 	if p[0].Groups != "" {
-		return p[0].Groups
+		return p[0].Groups, nil
 	}
 	paths, files := filesOf(p)
 	for found, err := range tablesOf(p).LikelyGroups(ctx, paths, o.Labels, o.Columns) {
-		if err != nil {
+		if errors.Is(err, charset.ErrEncoding) {
+			return "", fmt.Errorf(unreadable, err)
+		} else if err != nil {
 			say(fmt.Sprintf("note: groups are not looked for in %v", err))
 			continue
 		}
-		if groups := subset.Pick(found.Groups, files); !labelledBy(p[0], found.Rule, groups) {
-			setGroups(p, found.Rule, groups)
-			named := slices.DeleteFunc(groups, func(group string) bool { return group == "" })
-			say(fmt.Sprintf("note: by %s, %s are in %d groups, each of which is either learned or held out (--groups none declines)",
-				found.Where, plural.Count(len(named), "image"), len(subset.Without(named, nil))))
-			return found.Rule
+		groups := subset.Pick(found.Groups, files)
+		if labelledBy(p[0], found.Rule, groups) {
+			continue
+		} else if found.Unreadable != nil {
+			return "", fmt.Errorf(unreadable, found.Unreadable)
 		}
+		setGroups(p, found.Rule, groups)
+		named := slices.DeleteFunc(groups, func(group string) bool { return group == "" })
+		say(fmt.Sprintf("note: by %s, %s are in %d groups, each of which is either learned or held out (--groups none declines)",
+			found.Where, plural.Count(len(named), "image"), len(subset.Without(named, nil))))
+		return found.Rule, nil
 	}
-	return ""
+	return "", nil
 }
 
 // labelledBy reports whether some groups, which begin with those of the source's images, are its labels or coarser than these. None could then be held out.

@@ -76,7 +76,7 @@ func GroupColumns(data []byte, images *Index, c Columns) ([]string, error) {
 	return r.groups, nil
 }
 
-// ReadGroups returns each image's cell in a column of a table, as GroupName has it.
+// ReadGroups returns each image's cell in a column of a table, as spelling.Group has it. Like Read, it may return them with a charset.ErrEncoding.
 func ReadGroups(data []byte, images *Index, c Columns, wanted string) ([]string, error) {
 	r, err := recogniseGroups(data, images, c, wanted)
 	if err != nil {
@@ -85,7 +85,7 @@ func ReadGroups(data []byte, images *Index, c Columns, wanted string) ([]string,
 	groups, names := make([]string, len(images.images)), map[string]string{}
 	for e, err := range r.paired(new(Table)) {
 		if err != nil {
-			return nil, err
+			return nil, cmp.Or(r.unreadable, err)
 		}
 		name, known := names[e.classes[0]]
 		if !known {
@@ -94,7 +94,7 @@ func ReadGroups(data []byte, images *Index, c Columns, wanted string) ([]string,
 		}
 		groups[e.image] = cmp.Or(groups[e.image], name)
 	}
-	return groups, nil
+	return groups, r.unreadable
 }
 
 func recogniseGroups(data []byte, images *Index, c Columns, wanted string) (*reading, error) {

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"unicode"
 
 	"pupil/internal/data/pairing"
@@ -23,11 +24,15 @@ type Index struct {
 	paths   *pairing.Index
 	rough   map[string]string // the images' names by roughKey, "" where they differ; filled when it is first needed
 	roughly bool              // any name may be looked up there
+
+	beyondASCII func() bool
 }
 
 // NewIndex indexes images by their paths, which have slashes. root is their folder, whose own name the entries may have too, or "".
 func NewIndex(root string, images []string) *Index {
-	return &Index{images: images, paths: pairing.New(root, images), rough: map[string]string{}}
+	x := &Index{images: images, paths: pairing.New(root, images), rough: map[string]string{}}
+	x.beyondASCII = sync.OnceValue(func() bool { return beyondASCII(images) })
+	return x
 }
 
 // Paths returns the index that pairs labels with the images.
@@ -155,6 +160,7 @@ func (r *reading) paired(t *Table) iter.Seq2[entry, error] {
 				return
 			}
 			first, e.image = cmp.Or(first, e.name), images[n]
+			r.checkReadable(e)
 			switch n++; {
 			case e.image == pairing.Several, e.image == pairing.Missing && r.index.has(e.name):
 				yield(e, fmt.Errorf("it names %q, but %w", e.name, ErrAmbiguous))

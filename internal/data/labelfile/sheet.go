@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode"
 
+	"pupil/internal/base/charset"
 	"pupil/internal/data/spelling"
 	"pupil/internal/data/target"
 )
@@ -16,6 +17,7 @@ import (
 type sheet struct {
 	rows    rows
 	line    *int // of the current row; 0 in formats that have none
+	text    charset.Text
 	task    string
 	images  int // rows that name one
 	index   *Index
@@ -27,7 +29,7 @@ type sheet struct {
 
 // readSheet finds the columns of a table.
 func readSheet(all rows, line *int, images *Index, c Columns) (*reading, error) {
-	s := &sheet{rows: all, line: line, task: c.Task, index: images}
+	s := &sheet{rows: all, line: line, text: c.text, task: c.Task, index: images}
 	if s.first() == nil {
 		return nil, fmt.Errorf("%w: it is empty", ErrNoTable)
 	}
@@ -42,10 +44,7 @@ func readSheet(all rows, line *int, images *Index, c Columns) (*reading, error) 
 	if c.groups != nil {
 		return s.readGroups(*c.groups)
 	}
-	r := &reading{index: s.index, errBoxes: ErrBoxes, complete: s.predicted()}
-	if r.complete || slices.Contains(s.header, "novelty") {
-		r.answers = Fold(cell(s.header, 1))
-	}
+	r := &reading{index: s.index, errBoxes: ErrBoxes, complete: s.predicted(), answers: s.answers()}
 	if s.header != nil && c.Label == "" {
 		r.errBoxes = fmt.Errorf("%w; if a column has the class of the whole image, pass --label-columns %s,COLUMN", ErrBoxes, cell(s.header, s.image))
 	}
@@ -66,6 +65,7 @@ func readSheet(all rows, line *int, images *Index, c Columns) (*reading, error) 
 	if err != nil {
 		return nil, err
 	}
+	r.unreadable = s.checkHeader(r)
 	r.entries = func(yield func(entry, error) bool) {
 		for row := range s.rows {
 			e := entry{name: cell(row, s.image), split: s.splitOf(row), line: *s.line}
@@ -116,7 +116,7 @@ func (s *sheet) findImages(wanted string) error {
 	case s.image >= 0:
 		return s.begin()
 	case example != "":
-		return s.index.unrelated(example)
+		return cmp.Or(s.index.CheckName(s.text, example), s.index.unrelated(example))
 	}
 	return fmt.Errorf("%w; its first row is %q", ErrUnrelated, shown(s.first()))
 }
@@ -315,11 +315,6 @@ func (s *sheet) findClasses(wanted string, r *reading) (filler, error) {
 	}
 	return nil, fmt.Errorf("its columns are %q, and none is called label or class; choose the image and class columns with --label-columns %s,COLUMN",
 		shown(names), cmp.Or(cell(s.header, s.image), strconv.Itoa(s.image+1)))
-}
-
-// predicted reports whether pupil predict has written the table.
-func (s *sheet) predicted() bool {
-	return cell(s.header, 0) == "name" && slices.ContainsFunc(s.header, func(h string) bool { return h == "probability" || strings.HasPrefix(h, "score_") })
 }
 
 // named returns the column with the earliest of the given names, or -1.

@@ -24,6 +24,7 @@ type Columns struct {
 	Task string // target.Tags or target.Number; "": classes. For tags, Label may list several columns with commas.
 
 	groups *groupColumn // is read in place of the labels; nil: these are
+	text   charset.Text // that is being read; zero for a format that is not text
 }
 
 // Table is what a file says about images. Its slices are indexed by the images' numbers.
@@ -91,6 +92,9 @@ type reading struct {
 	complete bool // every image that it names has been looked at
 	notes    []string
 
+	text       charset.Text
+	unreadable error // about the first cell that is used, and is not in the text's encoding
+
 	wholeImage bool  // the classes are those of images, even where there are boxes
 	errBoxes   error // replaces ErrBoxes; may be nil
 
@@ -98,41 +102,51 @@ type reading struct {
 	semicolons bool     // they separate the cells, as is usual where the comma is decimal
 }
 
-// Read reads a label file.
+// Read reads a label file. With a charset.ErrEncoding it may still return the table, which shows what the file is about, but has garbled names.
 func Read(data []byte, images *Index, c Columns) (*Table, error) {
 	r, err := recognise(data, images, c)
 	if err != nil {
 		return nil, err
 	}
 	t, err := r.table(c.Task)
-	if err == nil {
-		t.Predicted = r.guess || guessName.MatchString(r.format) || r.answers != "" && r.column == r.answers
+	if err != nil {
+		if errors.Is(err, ErrUnrelated) {
+			err = cmp.Or(r.unreadable, err)
+		}
+		return nil, r.text.Explain(err)
 	}
-	if err == nil && strings.HasPrefix(r.format, LabelStudio) {
+	t.Predicted = r.guess || guessName.MatchString(r.format) || r.answers != "" && r.column == r.answers
+	if strings.HasPrefix(r.format, LabelStudio) {
 		t.Aliases = classname.Aliases(data)
 	}
-	return t, err
+	return t, cmp.Or(r.unreadable, r.text.Check(r.columns...))
 }
 
 // recognise identifies a file's format by its content.
 func recognise(data []byte, images *Index, c Columns) (r *reading, err error) {
-	if parquet.Is(data) {
+	switch {
+	case parquet.Is(data):
 		return readParquet(data, images, c)
-	}
-	if isWorkbook(data) {
+	case isWorkbook(data):
 		return readWorkbook(data, images, c)
-	}
-	if opening(data) != nil {
-		if data, err = charset.Decode(data, c.Encoding); err != nil {
+	case opening(data) != nil:
+		c.text = charset.Read(data, c.Encoding)
+	default:
+		if c.text, err = decodeText(data, c.Encoding); err != nil {
 			return nil, err
 		}
-		if values := documents(data); values != nil {
-			return readDocuments(values, images, c)
-		}
 	}
-	text, err := decodeText(data, c.Encoding)
-	if err != nil {
-		return nil, err
+	if r, err = readText(c.text.Bytes, images, c); err != nil {
+		return nil, c.text.Explain(err)
+	}
+	r.text = c.text
+	return r, nil
+}
+
+// readText is recognise for JSON, XML or a table in UTF-8.
+func readText(text []byte, images *Index, c Columns) (r *reading, err error) {
+	if values := documents(text); values != nil {
+		return readDocuments(values, images, c)
 	}
 	line := new(int)
 	rows, err := parse(text, line)

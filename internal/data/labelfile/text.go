@@ -12,6 +12,7 @@ import (
 
 	"pupil/internal/base/bounded"
 	"pupil/internal/base/charset"
+	"pupil/internal/data/spelling"
 )
 
 // MaxBytes limits a table's size. A million rows take about half of it.
@@ -45,32 +46,29 @@ func measure(data []byte) error {
 
 var errBinary = fmt.Errorf(`%w, and not text; give a table or an annotation tool's export, and in a spreadsheet save it as "CSV UTF-8"`, ErrNoTable)
 
-func decodeText(data []byte, encoding string) ([]byte, error) {
+func decodeText(data []byte, encoding string) (charset.Text, error) {
 	if err := measure(data); err != nil {
-		return nil, err
+		return charset.Text{}, err
 	}
-	text, err := charset.Decode(data, encoding)
-	if err != nil && bytes.IndexByte(data, 0) >= 0 {
-		return nil, errBinary
+	if bytes.IndexByte(data, 0) >= 0 {
+		if _, err := charset.Decode(data, encoding); err != nil {
+			return charset.Text{}, errBinary
+		}
 	}
-	return text, err
+	return charset.Read(data, encoding), nil
 }
 
-// Rows returns the filled rows of a table in text, or of a workbook's first sheet that has any, with their lines. A row is valid until the next.
-func Rows(data []byte, encoding string) (iter.Seq2[int, []string], error) {
+// Rows returns the filled rows of a table in text, or of a workbook's first sheet that has any, with their lines. A row is valid until the next. The text
+// must check the cells that are used.
+func Rows(data []byte, encoding string) (_ iter.Seq2[int, []string], text charset.Text, err error) {
 	var all rows
 	line := new(int)
 	if isWorkbook(data) {
-		err := eachSheet(data, func(s worksheet) bool { all = numberedRows(s.text, line); return len(s.text) == 0 })
-		if err != nil {
-			return nil, err
-		}
-	} else if text, err := decodeText(data, encoding); err != nil {
-		return nil, err
-	} else if all, err = parse(text, line); err != nil {
-		return nil, err
+		err = eachSheet(data, func(s worksheet) bool { all = numberedRows(s.text, line); return len(s.text) == 0 })
+	} else if text, err = decodeText(data, encoding); err == nil {
+		all, err = parse(text.Bytes, line)
 	}
-	return func(yield func(int, []string) bool) { all(func(row []string) bool { return yield(*line, row) }) }, nil
+	return func(yield func(int, []string) bool) { all(func(row []string) bool { return yield(*line, row) }) }, text, err
 }
 
 func longRow(line int) error {
@@ -146,7 +144,7 @@ func split(data []byte, comma rune, line *int, yield func([]string) bool) error 
 		*line, _ = r.FieldPos(0)
 		full := false
 		for i := range row {
-			row[i] = strings.TrimSpace(row[i])
+			row[i] = strings.TrimSpace(spelling.Unguard(strings.TrimSpace(row[i])))
 			full = full || row[i] != ""
 		}
 		if full && !yield(row) {

@@ -1,6 +1,7 @@
 package labelfile
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -10,18 +11,16 @@ import (
 
 // Keywords returns the tags in an XMP sidecar: its dc:subject, and the leaves of the hierarchies that Lightroom and digiKam write.
 func Keywords(data []byte) ([]string, error) {
-	tags, _, err := Hierarchy(data)
+	tags, _, err := Hierarchy(data, "")
 	return tags, err
 }
 
-// Hierarchy is Keywords, and also returns the keywords above each leaf.
-func Hierarchy(data []byte) (tags []string, above map[string][]string, err error) {
-	if data, err = charset.UTF8(data); err != nil {
-		return nil, nil, err
-	}
-	root, err := decodeXML(data)
+// Hierarchy is Keywords, and also returns the keywords above each leaf. encoding is as in Columns.
+func Hierarchy(data []byte, encoding string) (tags []string, above map[string][]string, err error) {
+	text := charset.Read(data, encoding)
+	root, err := decodeXML(text.Bytes)
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, text.Explain(err)
 	}
 	inner, above := map[string]bool{}, map[string][]string{}
 	keywords := func(property string) []string {
@@ -48,6 +47,9 @@ func Hierarchy(data []byte) (tags []string, above map[string][]string, err error
 		if tag := spelling.Cell(keyword); !inner[tag] {
 			tags = append(tags, tag)
 		}
+	}
+	if err := text.Check(slices.AppendSeq(slices.Clone(tags), maps.Keys(inner))...); err != nil {
+		return nil, nil, err
 	}
 	slices.Sort(tags)
 	return slices.DeleteFunc(slices.Compact(tags), func(tag string) bool { return tag == "" }), above, nil

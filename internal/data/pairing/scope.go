@@ -81,7 +81,7 @@ const (
 	forms
 )
 
-func fold(name string) string { return strings.ToLower(charset.Compose(name)) }
+func fold(name string) string { return strings.ToLower(charset.Compose(charset.Escape(name))) }
 
 func withoutEnding(name string) string {
 	if filetype.Ending(name) == "" {

@@ -47,7 +47,7 @@ type folder struct {
 
 func newFolder(dir string) *folder {
 	const deepest = 32 // folders that are compared
-	f := &folder{spelled: strings.FieldsFunc(charset.Compose(dir), func(r rune) bool { return r == '/' })}
+	f := &folder{spelled: strings.FieldsFunc(charset.Compose(charset.Escape(dir)), func(r rune) bool { return r == '/' })}
 	f.spelled = slices.DeleteFunc(f.spelled[max(0, len(f.spelled)-deepest):], func(name string) bool { return name == "." || name == ".." })
 	for _, name := range f.spelled {
 		name = strings.ToLower(name)

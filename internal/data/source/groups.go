@@ -14,6 +14,7 @@ import (
 
 	"pupil/augment/filetype"
 	"pupil/internal/base/bounded"
+	"pupil/internal/base/charset"
 	"pupil/internal/base/subset"
 	"pupil/internal/data/imagefile"
 	"pupil/internal/data/labelfile"
@@ -70,7 +71,7 @@ func (t Tables) files(ctx context.Context, named string) (files []file) {
 }
 
 // Groups returns the group of each image, given by its path below the place. The rule is a column of a table, or else a regular expression on the path
-// whose first parentheses match the group. named is the value of --labels.
+// whose first parentheses match the group. named is the value of --labels. Like labelfile.ReadGroups, it may return groups with a charset.ErrEncoding.
 func (t Tables) Groups(ctx context.Context, paths []string, rule, named string, c labelfile.Columns) ([]string, error) {
 	groups, index := make([]string, len(paths)), labelfile.NewIndex(t.root, paths)
 	var from string
@@ -79,7 +80,10 @@ func (t Tables) Groups(ctx context.Context, paths []string, rule, named string, 
 		found, err := f.groups(ctx, index, c, rule)
 		if err == nil {
 			from = cmp.Or(from, f.String())
-		} else if errors.Is(err, labelfile.ErrNoColumn) || errors.Is(err, labelfile.ErrAmbiguous) || errors.Is(err, bounded.ErrTooLarge) || f.String() == location.Redact(named) && isSheet(f.name) {
+		} else if found != nil {
+			return found, fmt.Errorf("%s: %w", f, err)
+		} else if errors.Is(err, charset.ErrEncoding) || errors.Is(err, labelfile.ErrNoColumn) || errors.Is(err, labelfile.ErrAmbiguous) || errors.Is(err, bounded.ErrTooLarge) ||
+			f.String() == location.Redact(named) && isSheet(f.name) {
 			refused = cmp.Or(refused, fmt.Errorf("%s: %w", f, err))
 		}
 		for i, group := range found { // each split may have a table
@@ -122,7 +126,7 @@ func readTable(ctx context.Context, f file, c labelfile.Columns, read func([]byt
 		return nil, imagefile.Reason(err)
 	}
 	found, err := read(data, labelfile.Columns{Image: c.Image, Label: c.Label, Encoding: c.Encoding})
-	if err != nil && c.Image != "" && !errors.Is(err, labelfile.ErrNoColumn) {
+	if err != nil && found == nil && c.Image != "" && !errors.Is(err, labelfile.ErrNoColumn) {
 		return read(data, labelfile.Columns{Label: c.Label, Encoding: c.Encoding})
 	}
 	return found, err
@@ -154,10 +158,12 @@ type Likely struct {
 	Rule   string
 	Where  string   // for people
 	Groups []string // by path
+
+	Unreadable error // the charset.ErrEncoding that makes them unusable
 }
 
 // LikelyGroups yields the columns whose headers and cells suggest groups, the likeliest first, and then the words in most paths that do. An error is about a
-// table that is too large to tell.
+// table that is too large to tell, or whose names of images are unreadable.
 func (t Tables) LikelyGroups(ctx context.Context, paths []string, named string, c labelfile.Columns) iter.Seq2[Likely, error] {
 	index := sync.OnceValue(func() *labelfile.Index { return labelfile.NewIndex(t.root, paths) })
 	return func(yield func(Likely, error) bool) {
@@ -168,12 +174,12 @@ func (t Tables) LikelyGroups(ctx context.Context, paths []string, named string, 
 			columns, err := readTable(ctx, f, c, func(data []byte, c labelfile.Columns) ([]string, error) {
 				return labelfile.GroupColumns(data, index(), c)
 			})
-			if errors.Is(err, bounded.ErrTooLarge) && !yield(Likely{}, fmt.Errorf("%s: %w", f, err)) {
+			if (errors.Is(err, bounded.ErrTooLarge) || errors.Is(err, charset.ErrEncoding)) && !yield(Likely{}, fmt.Errorf("%s: %w", f, err)) {
 				return
 			}
 			for _, column := range columns {
 				groups, err := t.Groups(ctx, paths, column, named, c)
-				if err == nil && labelfile.LookLikeGroups(column, groups) && !yield(Likely{column, fmt.Sprintf("the column %.40q of %s", column, f), groups}, nil) {
+				if groups != nil && labelfile.LookLikeGroups(column, groups) && !yield(Likely{column, fmt.Sprintf("the column %.40q of %s", column, f), groups, err}, nil) {
 					return
 				}
 			}
@@ -181,7 +187,7 @@ func (t Tables) LikelyGroups(ctx context.Context, paths []string, named string, 
 		for _, word := range labelfile.NumberedIn(subset.Spread(paths, 100)) {
 			rule := labelfile.Numbered(word)
 			groups, err := MatchGroups(paths, rule)
-			if err == nil && labelfile.LookLikeGroups(word, groups) && !yield(Likely{rule, fmt.Sprintf("the number after %q in their paths", word), groups}, nil) {
+			if err == nil && labelfile.LookLikeGroups(word, groups) && !yield(Likely{rule, fmt.Sprintf("the number after %q in their paths", word), groups, nil}, nil) {
 				return
 			}
 		}

@@ -38,7 +38,9 @@ func fromAnnotated(ctx context.Context, c *contents, o Options) ([]*Source, erro
 	}
 	parts, err := fromImages(ctx, c, o)
 	if err == nil && len(parts) == 1 && o.divide && !o.All && o.from != None && !slices.ContainsFunc(c.source.Images, Image.heldOut) {
-		c.splitByLists(ctx, c.otherFiles())
+		if _, err := c.splitByLists(ctx, c.otherFiles(), o.Columns.Encoding); err != nil {
+			return nil, err
+		}
 	}
 	if o.anyTask && o.divide && !o.All && o.from == "" && o.Columns.Label == "" && c.lacksClasses(parts, err, masks, o) {
 		set, _, failed := c.findAnnotations(ctx, masks, o)
@@ -286,8 +288,12 @@ func (c *contents) readAnnotations(ctx context.Context, masks []annotation.File,
 	if o.Labels != "" {
 		lists = slices.Concat(lists, c.otherFiles())
 	}
-	c.notePassedOver(except(files, slices.Concat(labels.Used, c.splitByLists(ctx, lists))))
-	return nil
+	lists, err = c.splitByLists(ctx, lists, o.Columns.Encoding)
+	c.notePassedOver(except(files, slices.Concat(labels.Used, lists)))
+	if o.All { // Every image is taken, whatever its split.
+		return nil
+	}
+	return err
 }
 
 // annotations returns no labels if none are wanted, or there can be none.

@@ -45,7 +45,7 @@ type sidecar struct {
 
 func (s sidecar) tagged() bool { return len(s.tags) > 0 }
 
-func (c *contents) readSidecars(ctx context.Context, files []string) ([]sidecar, error) {
+func (c *contents) readSidecars(ctx context.Context, files []string, encoding string) ([]sidecar, error) {
 	const requests = 16 // at a time
 	var group errgroup.Group
 	group.SetLimit(requests)
@@ -57,7 +57,7 @@ func (c *contents) readSidecars(ctx context.Context, files []string) ([]sidecar,
 		group.Go(func() error {
 			data, err := c.tree.read(ctx, name, xmpLimit)
 			if all[i].predicted = xmp.Predicted(data); err == nil {
-				all[i].tags, all[i].above, err = labelfile.Hierarchy(data)
+				all[i].tags, all[i].above, err = labelfile.Hierarchy(data, encoding)
 			}
 			if err != nil {
 				errs[i] = fmt.Errorf("%s: %w; repair or remove it", c.tree.origin(name), imagefile.Reason(err))
@@ -78,12 +78,12 @@ func fromKeywords(ctx context.Context, c *contents, o Options) (*Source, error) 
 	present := slices.DeleteFunc(distinct(files), func(name string) bool { return name == "" })
 	if o.kind().ByClass {
 		const sample = 16
-		if sidecars, _ := c.readSidecars(ctx, subset.Spread(present, sample)); slices.ContainsFunc(sidecars, sidecar.tagged) {
+		if sidecars, _ := c.readSidecars(ctx, subset.Spread(present, sample), o.Columns.Encoding); slices.ContainsFunc(sidecars, sidecar.tagged) {
 			c.note("XMP sidecars have keywords, which are not used; to learn them, use --task tags")
 		}
 		return nil, nil
 	}
-	sidecars, err := c.readSidecars(ctx, files)
+	sidecars, err := c.readSidecars(ctx, files, o.Columns.Encoding)
 	if err != nil || !slices.ContainsFunc(sidecars, sidecar.tagged) {
 		return nil, err
 	}

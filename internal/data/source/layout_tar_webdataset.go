@@ -49,7 +49,7 @@ func (m *members) add(place int, stem string, content []byte) {
 	m.seen[place]++
 	text := strings.TrimSpace(string(charset.Unmark(content)))
 	if place == 3 {
-		text = jsonClass(string(charset.Lines(content)))
+		text = charset.Unescape(jsonClass(string(charset.Lines(content)))) // It is decoded with the others.
 	}
 	if place >= certain && (text == "" || len(text) > 100 || strings.ContainsFunc(text, unicode.IsControl)) {
 		return // a caption, coordinates

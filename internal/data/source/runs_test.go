@@ -53,7 +53,9 @@ func everything(t *testing.T, place string, o source.Options) (lines []string, k
 	}
 	defer parts.Close()
 	lines, kept = parts.Describe(), len(parts[0].Images)
-	intake.DetectGroups(t.Context(), parts, o, func(note string) { lines = append(lines, note) })
+	if _, err := intake.DetectGroups(t.Context(), parts, o, func(note string) { lines = append(lines, note) }); err != nil {
+		t.Fatal(err)
+	}
 	for m := range parts[0].All {
 		data, err := m.Read(t.Context())
 		lines = append(lines, fmt.Sprintln(m.Origin, m.Path, m.Label, m.Target, m.Group, m.Predicted, string(data), err))

@@ -94,13 +94,13 @@ func (m *Image) addSplit(split string) {
 }
 
 // splitByLists gives the source's images the splits that some files list them in, and returns the files that do.
-func (c *contents) splitByLists(ctx context.Context, files []annotation.File) []annotation.File {
+func (c *contents) splitByLists(ctx context.Context, files []annotation.File, encoding string) ([]annotation.File, error) {
 	images := c.source.Images
 	paths := make([]string, len(images))
 	for i, m := range images {
 		paths[i] = m.path
 	}
-	listing := annotation.ListedSplits(ctx, c.tree.origin(""), paths, files)
+	listing := annotation.ListedSplits(ctx, c.tree.origin(""), paths, files, encoding)
 	for i, split := range listing.Splits {
 		images[i].addSplit(split)
 	}
@@ -108,5 +108,5 @@ func (c *contents) splitByLists(ctx context.Context, files []annotation.File) []
 		c.note("%s", note)
 	}
 	c.usedFiles(listing.Used)
-	return listing.Used
+	return listing.Used, listing.Unreadable
 }

@@ -111,9 +111,12 @@ func (s *search) try(ctx context.Context, files []file) {
 	for _, candidate := range files {
 		switch f, err := s.open(ctx, candidate); {
 		case err != nil:
-			s.pass(ctx, candidate, err)
+			if errors.Is(err, charset.ErrEncoding) && !predictions.MatchString(path.Base(candidate.name)) && (f.Table == nil || checkLabelTable(f.Table) == nil) {
+				s.fatal = cmp.Or(s.fatal, fmt.Errorf("labels %s: %w", candidate, err))
+			}
+			s.pass(candidate, err)
 		case predictions.MatchString(path.Base(f.name)):
-			s.pass(ctx, candidate, errors.New("its name suggests predictions"))
+			s.pass(candidate, errors.New("its name suggests predictions"))
 		case checkLabelTable(f.Table) != nil:
 			uncertain = append(uncertain, f)
 		default:
@@ -132,9 +135,9 @@ func (s *search) try(ctx context.Context, files []file) {
 		classes := f.Distinct()
 		switch why := checkLabelTable(f.Table); {
 		case why != nil && !all(classes, func(class string) bool { return known[class] }): // a small split may have each class once
-			s.pass(ctx, f.file, why)
+			s.pass(f.file, why)
 		case s.merged != nil && 2*s.overlap(f) > f.Named:
-			s.pass(ctx, f.file, fmt.Errorf("%s labels the same images", some(s.merged.files)))
+			s.pass(f.file, fmt.Errorf("%s labels the same images", some(s.merged.files)))
 		default:
 			s.merge(f)
 			for _, class := range classes {
@@ -165,14 +168,7 @@ func checkLabelTable(t *labelfile.Table) error {
 }
 
 // pass remembers why a file that looks like labels is not taken.
-func (s *search) pass(ctx context.Context, f file, why error) {
-	if errors.Is(why, charset.ErrEncoding) {
-		any := *s
-		any.o.Columns.Encoding = "x-user-defined" // in which all bytes are something
-		if other, err := any.open(ctx, f); err == nil && checkLabelTable(other.Table) == nil {
-			s.fatal = cmp.Or(s.fatal, fmt.Errorf("labels %s: %w", f, why))
-		}
-	}
+func (s *search) pass(f file, why error) {
 	unrelated := errors.Is(why, labelfile.ErrUnrelated) || errors.Is(why, labelfile.ErrNoTable)
 	switch {
 	case errors.Is(why, labelfile.ErrLabel), errors.Is(why, labelfile.ErrMixed), errors.Is(why, labelfile.ErrUndecided):
@@ -325,12 +321,8 @@ func (s *search) nameClasses(ctx context.Context) {
 			continue
 		}
 		data, err := f.tree.read(ctx, f.name, namesLimit)
-		text, unreadable := charset.Decode(data, s.o.Columns.Encoding)
-		if unreadable != nil {
-			text = data // The encoding matters only if the file names the classes.
-		}
-		if err == nil && s.merged.Rename(text) {
-			if unreadable != nil {
+		if text := charset.Read(data, s.o.Columns.Encoding); err == nil && s.merged.Rename(text.Bytes) {
+			if unreadable := text.Check(s.merged.Distinct()...); unreadable != nil {
 				s.invalid = cmp.Or(s.invalid, fmt.Errorf("labels %s: %w", f, unreadable))
 			}
 			s.merged.Format, s.read = s.merged.Format+", named by "+path.Base(f.name), append(s.read, f)

@@ -8,6 +8,8 @@ import (
 	"unicode"
 
 	"golang.org/x/text/unicode/norm"
+
+	"pupil/internal/base/charset"
 )
 
 // blanks are what programs write for a missing value, in lower case.
@@ -55,4 +57,25 @@ func Number(cell string) (float64, bool) {
 	}
 	x, err := strconv.ParseFloat(strings.Replace(cell, ",", ".", 1), 64)
 	return x, err == nil
+}
+
+// calculated reports whether a spreadsheet would take a text for a formula, or would once its apostrophes are gone.
+func calculated(text string) bool {
+	return strings.IndexAny(strings.TrimLeft(text, "'"), "=+-@\t\r") == 0
+}
+
+// Guard writes a name as a cell in UTF-8 that spreadsheets do not calculate: an apostrophe tells them that it is text.
+func Guard(name string) string {
+	if name = charset.Escape(name); calculated(name) {
+		return "'" + name
+	}
+	return name
+}
+
+// Unguard takes that apostrophe off again.
+func Unguard(cell string) string {
+	if rest, quoted := strings.CutPrefix(cell, "'"); quoted && calculated(rest) {
+		return rest
+	}
+	return cell
 }

@@ -45,7 +45,9 @@ var inherited = []struct {
 func Start(packet, photo []byte) ([]byte, error) {
 	fields := caption.Read(photo)
 	if len(bytes.TrimSpace(packet)) == 0 {
-		packet = embedded(photo)
+		if packet = embedded(photo); packet == nil {
+			packet = embedded(caption.XMP(photo))
+		}
 	}
 	d := open(packet)
 	for _, p := range inherited {

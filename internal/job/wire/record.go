@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"pupil/internal/base/schema"
 	"pupil/internal/job"
 	"pupil/internal/learn/cascade"
 	"pupil/storage"
@@ -79,7 +80,7 @@ func (m *Models) ByFolder() map[string]*string {
 // DecodeRecord reads a Record.
 func DecodeRecord(data []byte) (*Record, error) {
 	var r Record
-	if err := json.Unmarshal(data, &r); err != nil {
+	if err := schema.One(data, &r); err != nil {
 		var by struct{ Version string }
 		if json.Unmarshal(data, &by) != nil || by.Version == "" {
 			return nil, err

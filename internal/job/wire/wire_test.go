@@ -120,7 +120,7 @@ func TestDecodeRefuses(t *testing.T) {
 	leave := func(body string) string { return `{"version":4,"kind":"leave","body":` + body + `}` }
 	for _, c := range []struct{ name, data, want string }{
 		{"nothing", ``, "truncated"},
-		{"no object", `7`, "cannot unmarshal"},
+		{"no object", `7`, "must be an object"},
 		{"no version", `{"kind":"ack","body":{}}`, "another version of the protocol: version 0"},
 		{
 			"later version", `{"version":5,"kind":"ack","body":{},"more":1}`,

@@ -12,6 +12,7 @@ import (
 
 	"pupil/augment"
 	"pupil/internal/base/parallel"
+	"pupil/internal/base/schema"
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/imagefile"
 	"pupil/internal/learn/face"
@@ -53,7 +54,7 @@ func Open(ctx context.Context, url string) (*Cropper, error) {
 		return nil, err
 	}
 	var c Cropper
-	if err := json.Unmarshal(config, &c); err != nil {
+	if err := schema.One(config, &c); err != nil {
 		return nil, fmt.Errorf("%s: %w", ConfigFile, err)
 	}
 	if c.Size < 1 || c.Size > mostPixels || len(c.Landmarks) != 5 {

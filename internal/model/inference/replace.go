@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 
+	"pupil/internal/base/stamp"
 	"pupil/internal/base/usage"
 )
 
@@ -15,9 +16,17 @@ func CheckReplaceable(flag, file string, own func(start []byte) bool) error {
 	return checkOwn(flag, file, own, Irreplaceable(flag, file))
 }
 
-// CheckRewritable is CheckReplaceable for a sheet, a report or a list, whose command has no --replace. The file may be "".
+// CheckRewritable is CheckReplaceable for a sheet, a report or a list, whose command has no --replace. It also refuses one that was edited since it got a
+// stamp. The file may be "".
 func CheckRewritable(flag, file string, own func(start []byte) bool) error {
-	return checkOwn(flag, file, own, usage.Errorf("%s would replace %s, which may hold your own work; give another name, or delete it first", flag, file))
+	unedited := func(start []byte) bool {
+		if !own(start) {
+			return false
+		}
+		whole, err := os.ReadFile(file)
+		return err == nil && (!stamp.Has(whole) || stamp.Intact(whole))
+	}
+	return checkOwn(flag, file, unedited, usage.Errorf("%s would replace %s, which may hold your own work; give another name, or delete it first", flag, file))
 }
 
 // IsReport reports whether a file starts like one of Pupil's HTML reports, which all forbid the browser to load anything.

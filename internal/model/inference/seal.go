@@ -1,20 +1,24 @@
 package inference
 
 import (
-	"crypto/sha256"
-	"encoding/binary"
-	"encoding/hex"
+	"encoding/json"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
+	"strconv"
 	"time"
 
 	"pupil/internal/base/disk"
+	"pupil/internal/base/stamp"
+	"pupil/internal/base/system"
 )
 
-// A table has no room for a checksum, and a file beside it would be litter. So the fraction of a second in its time of modification is taken from its
-// checksum. That travels with the file, as from one container to the next, and any edit breaks it. Where a file system keeps no such times, the user's
-// cache has the checksum.
+// A table has no room for its checksum, so that is kept in two other places. The user's cache knows any copy on this machine, and a hidden file beside the
+// table travels with its folder, as through git, an archive or a container's mount.
+
+// sumsFile has the checksums of a folder's tables, by their names.
+const sumsFile = ".pupil-tables.json"
 
 // Seal lets Untouched recognise a file that has just been written. If that fails, the file is merely taken for the user's.
 func Seal(file string) {
@@ -22,33 +26,33 @@ func Seal(file string) {
 	if err != nil {
 		return
 	}
-	at := s.modified.Truncate(time.Second).Add(s.fraction)
-	if at.After(s.modified) {
-		at = at.Add(-time.Second)
+	if s.cached != "" && os.MkdirAll(filepath.Dir(s.cached), 0o700) == nil {
+		_ = disk.Write(s.cached, 0o600, disk.Bytes(nil))
 	}
-	_ = os.Chtimes(file, time.Time{}, at) // the next line tells
-	if info, err := os.Stat(file); err == nil && info.ModTime().Equal(at) {
-		return
-	}
-	if s.record != "" && os.MkdirAll(filepath.Dir(s.record), 0o700) == nil {
-		_ = disk.Write(s.record, 0o600, func(io.Writer) error { return nil })
-	}
+	sums := s.neighbours()
+	maps.DeleteFunc(sums, func(name, _ string) bool {
+		_, gone := os.Stat(filepath.Join(s.folder, name))
+		return gone != nil
+	})
+	sums[s.name] = s.sum
+	_ = disk.Write(filepath.Join(s.folder, sumsFile), 0o644, func(w io.Writer) error { return json.NewEncoder(w).Encode(sums) })
 }
 
-// Untouched reports whether a file is as it was when it was sealed.
+// Untouched reports whether a file has the content of one that was sealed.
 func Untouched(file string) bool {
 	s, err := sealOf(file)
 	if err != nil {
 		return false
 	}
-	_, missing := os.Stat(s.record)
-	return time.Duration(s.modified.Nanosecond()) == s.fraction || missing == nil
+	_, missing := os.Stat(s.cached)
+	return missing == nil || s.neighbours()[s.name] == s.sum || s.inTime()
 }
 
 type seal struct {
-	modified time.Time
-	fraction time.Duration // that the content calls for
-	record   string        // the file that stands for the content; "": there is no cache
+	folder, name string
+	modified     time.Time
+	sum          string
+	cached       string // the file that stands for the content; "": there is no cache
 }
 
 func sealOf(file string) (seal, error) {
@@ -61,14 +65,30 @@ func sealOf(file string) (seal, error) {
 		return seal{}, err
 	}
 	defer f.Close()
-	h := sha256.New()
-	if _, err := io.Copy(h, f); err != nil {
+	sum := stamp.NewSum()
+	if _, err := io.Copy(sum, f); err != nil {
 		return seal{}, err
 	}
-	sum := h.Sum(nil)
-	s := seal{modified: info.ModTime(), fraction: time.Duration(1+binary.BigEndian.Uint64(sum)%999_999) * time.Microsecond}
+	s := seal{modified: info.ModTime(), sum: sum.String()}
+	s.folder, s.name = filepath.Split(system.Resolve(file))
 	if cache, err := os.UserCacheDir(); err == nil {
-		s.record = filepath.Join(cache, "pupil", "tables", hex.EncodeToString(sum))
+		s.cached = filepath.Join(cache, "pupil", "tables", s.sum)
 	}
 	return s, nil
+}
+
+// neighbours reads the sumsFile. One that is missing or damaged knows nothing.
+func (s seal) neighbours() map[string]string {
+	var sums map[string]string
+	data, _ := os.ReadFile(filepath.Join(s.folder, sumsFile))
+	if json.Unmarshal(data, &sums) != nil || sums == nil {
+		return map[string]string{}
+	}
+	return sums
+}
+
+// inTime reports whether the microseconds of the file's time follow from its checksum, which is how releases up to 0.10 have sealed their tables.
+func (s seal) inTime() bool {
+	first, _ := strconv.ParseUint(s.sum[:16], 16, 64) // It is hexadecimal.
+	return time.Duration(s.modified.Nanosecond()) == time.Duration(1+first%999_999)*time.Microsecond
 }

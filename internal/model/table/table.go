@@ -18,7 +18,9 @@ import (
 	"strconv"
 	"strings"
 
+	"pupil/internal/base/charset"
 	"pupil/internal/base/plural"
+	"pupil/internal/data/spelling"
 	"pupil/storage/npy"
 )
 
@@ -121,6 +123,7 @@ func (t *Writer) Row(r Row) error {
 		return fmt.Errorf("%s has %s; the table has %s", r.Name, plural.Count(len(r.Values), "value"), plural.Count(t.width, "column"))
 	}
 	t.rows++
+	r.Name = charset.Escape(r.Name)
 	var box []string
 	if r.Box != nil {
 		for _, v := range r.Box {
@@ -131,7 +134,7 @@ func (t *Writer) Row(r Row) error {
 	case JSONL:
 		return t.json.Encode(r)
 	case CSV:
-		t.fields = append(append(t.fields[:0], Cell(r.Name), Cell(r.Class)), box...)
+		t.fields = append(append(t.fields[:0], spelling.Guard(r.Name), spelling.Guard(r.Class)), box...)
 		for _, v := range r.Values {
 			t.fields = append(t.fields, strconv.FormatFloat(float64(v), 'g', -1, 32))
 		}
@@ -146,14 +149,6 @@ func (t *Writer) Row(r Row) error {
 	}
 	_, err := t.names.WriteString(strings.Join(append([]string{r.Name}, box...), "\t") + "\n")
 	return err
-}
-
-// Cell is a text that spreadsheets do not calculate: the apostrophe tells them that it is text.
-func Cell(s string) string {
-	if s != "" && strings.ContainsRune("=+-@\t\r", rune(s[0])) {
-		return "'" + s
-	}
-	return s
 }
 
 // Close writes what is left. It does not close the writers that it was given.

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/internal/base/schema"
 	"pupil/internal/net/graph"
 )
 
@@ -129,7 +130,7 @@ func settingsOf(keys map[string]any, tower string) (s settings, err error) {
 	}
 	for _, layer := range layers {
 		text, _ := json.Marshal(layer) // it came from JSON
-		if err := json.Unmarshal(text, &s); err != nil {
+		if err := schema.One(text, &s); err != nil {
 			return s, fmt.Errorf("config.json: %w", err)
 		}
 	}

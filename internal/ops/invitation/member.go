@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"pupil/internal/base/disk"
+	"pupil/internal/base/schema"
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
 	"pupil/internal/ops/certificate"
@@ -149,7 +150,7 @@ func (m *Member) open() (err error) {
 		data, err = os.ReadFile(m.record())
 	}
 	if err == nil {
-		err = json.Unmarshal(data, m)
+		err = schema.One(data, m)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		m.Close()

@@ -40,9 +40,9 @@ func (Task) LabelFormat() (name, suffix string) { return "yolo", ".txt" }
 
 // WriteLabel implements task.LabelWriter.
 func (Task) WriteLabel(p task.Prediction, store func([]byte) (string, error)) (task.Prediction, error) {
-	_, err := store(p.(Prediction).YOLO())
+	_, err := store(target.MarkPredictedBoxes(p.(Prediction).YOLO()))
 	return p, err
 }
 
-// Uncorrected is always false, because YOLO's format has no room for a mark.
-func (Task) Uncorrected([]byte) bool { return false }
+// Uncorrected implements task.LabelWriter. An empty file may be a person's, who has found no object.
+func (Task) Uncorrected(file []byte) bool { return target.ArePredictedBoxes(file) }

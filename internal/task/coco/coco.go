@@ -9,6 +9,8 @@ import (
 	"math"
 	"path/filepath"
 
+	"pupil/internal/base/charset"
+	"pupil/internal/base/stamp"
 	labels "pupil/internal/data/annotation"
 	"pupil/internal/data/pairing"
 	"pupil/internal/task"
@@ -22,6 +24,7 @@ const Opening = labels.PredictedCOCO
 // Writer writes annotations as they come, and the list of images at the end. Everything is numbered from 1.
 type Writer struct {
 	w           *bufio.Writer
+	sum         stamp.Sum // of what w has flushed
 	images      []picture
 	annotations int
 }
@@ -57,7 +60,8 @@ func NewWriter(w io.Writer, classes []string) *Writer {
 	for k, name := range classes {
 		categories[k] = category{k + 1, name}
 	}
-	c := &Writer{w: bufio.NewWriter(w)}
+	sum := stamp.NewSum()
+	c := &Writer{w: bufio.NewWriter(io.MultiWriter(w, sum)), sum: sum}
 	c.put(Opening+"\n"+`"categories":`, categories)
 	c.w.WriteString(",\n" + `"annotations":[`)
 	return c
@@ -71,7 +75,7 @@ func (c *Writer) put(before string, value any) {
 
 // Add writes an image's prediction: an annotation for each box, or for each class that its mask has.
 func (c *Writer) Add(name string, prediction task.Prediction) error {
-	image := picture{ID: len(c.images) + 1, File: filepath.ToSlash(name)}
+	image := picture{ID: len(c.images) + 1, File: charset.Escape(filepath.ToSlash(name))}
 	var all []annotation
 	switch p := prediction.(type) {
 	case masks.Prediction:
@@ -112,6 +116,9 @@ func (c *Writer) Close() error {
 		images = append(images, p)
 	}
 	c.put("],\n"+`"images":`, images)
-	c.w.WriteString("}\n")
+	if err := c.w.Flush(); err != nil {
+		return err
+	}
+	c.w.WriteString(stamp.Frame{Before: ",\n" + `"stamp":"`, After: `"}` + "\n"}.End(c.sum))
 	return c.w.Flush()
 }

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+
+	"pupil/internal/base/schema"
 )
 
 // ErrFormat says that a file is not a layers model, or a damaged one. Every error of Decode wraps it, but for those of reading files.
@@ -72,7 +74,7 @@ func Decode(data []byte, read func(name string) ([]byte, error)) (*Model, error)
 		} `json:"modelTopology"`
 		Manifest []group `json:"weightsManifest"`
 	}
-	if err := json.Unmarshal(bytes.TrimPrefix(data, []byte("\ufeff")), &file); err != nil {
+	if err := schema.One(data, &file); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrFormat, err)
 	}
 	if file.Topology.Graph != nil {
@@ -101,7 +103,7 @@ const deepest = 8
 func (m *Model) add(n node, depth int) error {
 	if n.Class != "Sequential" && n.Class != "Model" && n.Class != "Functional" {
 		l := Layer{Class: n.Class, Name: n.Name, Inputs: inputs(n.Inbound)}
-		if err := json.Unmarshal(n.Config, &l.Config); err != nil {
+		if err := schema.Mistyped(json.Unmarshal(n.Config, &l.Config), "/config"); err != nil {
 			return fmt.Errorf("layer %.80s (%.80s): %w", n.Name, n.Class, err)
 		}
 		m.Layers = append(m.Layers, l)
@@ -115,7 +117,7 @@ func (m *Model) add(n node, depth int) error {
 		var c struct {
 			Layers []node `json:"layers"`
 		}
-		if err := json.Unmarshal(n.Config, &c); err != nil {
+		if err := schema.Mistyped(json.Unmarshal(n.Config, &c), "/config"); err != nil {
 			return fmt.Errorf("model %.80s: %w", n.Name, err)
 		}
 		layers = c.Layers

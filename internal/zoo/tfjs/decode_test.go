@@ -46,7 +46,7 @@ func TestDecodeRefuses(t *testing.T) {
 		{`"dtype": "uint8"`, `"dtype": "uint4"`, "\x02\x06", "uint4"},
 		{`./w.bin`, `/etc/w.bin`, "", "not in the same folder"},
 		{`./w.bin`, `a/../../w.bin`, "", "not in the same folder"},
-		{`"Dense"`, `7`, "", "cannot unmarshal"},
+		{`"Dense"`, `7`, "", "must be a text"},
 	} {
 		_, err := tfjs.Decode([]byte(strings.Replace(dense, x.old, x.replacement, 1)), files(map[string]string{"w.bin": x.bin}))
 		if !errors.Is(err, tfjs.ErrFormat) || !strings.Contains(err.Error(), x.want) {

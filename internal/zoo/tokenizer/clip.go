@@ -10,6 +10,8 @@ import (
 	"unicode"
 
 	"golang.org/x/text/unicode/norm"
+
+	"pupil/internal/base/schema"
 )
 
 // clip is transformers' CLIPTokenizer, which takes only the vocabulary and the merges from its files.
@@ -121,7 +123,7 @@ func readBPE(f folder) (*bpeFiles, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	if err := json.Unmarshal(data, &head); err != nil {
+	if err := schema.One(data, &head); err != nil {
 		return nil, broken(tokenizerFile, err)
 	}
 	if head.Model.Suffix != wordEnd {
@@ -129,7 +131,7 @@ func readBPE(f folder) (*bpeFiles, error) {
 			tokenizerFile, head.Model.Type, wordEnd, piecesFile)
 	}
 	files := &bpeFiles{name: tokenizerFile}
-	if err := json.Unmarshal(data, files); err != nil {
+	if err := schema.One(data, files); err != nil {
 		return nil, broken(tokenizerFile, err)
 	}
 	return files, nil

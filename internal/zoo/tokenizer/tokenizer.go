@@ -3,11 +3,12 @@
 package tokenizer
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"strings"
+
+	"pupil/internal/base/schema"
 )
 
 const (
@@ -88,7 +89,7 @@ func (f folder) json(name string, v any) error {
 	if err != nil {
 		return err
 	}
-	if err := json.Unmarshal(data, v); err != nil {
+	if err := schema.One(data, v); err != nil {
 		return broken(name, err)
 	}
 	return nil

@@ -78,7 +78,7 @@ var own = []string{"architecture", "width", "size", "channels"}
 // overlay lets a config.json of Pupil's win wherever it says something. whole: it says all that is needed.
 func (c *Config) overlay(data []byte) (whole bool, err error) {
 	var fields map[string]json.RawMessage
-	if err := json.Unmarshal(data, &fields); err != nil {
+	if err := schema.One(data, &fields); err != nil {
 		return false, err
 	}
 	var points [][]float64 // an array of Go would drop or make up numbers

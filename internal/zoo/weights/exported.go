@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +12,7 @@ import (
 	"strings"
 
 	"pupil/internal/base/plural"
+	"pupil/internal/base/schema"
 	"pupil/internal/zoo/tfjs"
 	"pupil/storage"
 )
@@ -132,7 +132,7 @@ func (m *Model) openExport(e *export, o Options) error {
 	var metadata struct {
 		Labels []string `json:"labels"`
 	}
-	if err := json.Unmarshal(unmarked(data), &metadata); err != nil {
+	if err := schema.One(data, &metadata); err != nil {
 		return fmt.Errorf("%s: %w", metadataFile, err)
 	}
 	if len(metadata.Labels) != m.Config.Outputs {

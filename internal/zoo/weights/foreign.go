@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"pupil/internal/base/schema"
 )
 
 // foreign is a config.json as timm or transformers write it. What it says of the network is for arch.Match.Adapt.
@@ -34,7 +36,7 @@ func decodeForeign(data []byte) (*foreign, error) {
 	if !slices.ContainsFunc(marks, func(key string) bool { return f.keys[key] != nil }) {
 		return nil, nil
 	}
-	return f, json.Unmarshal(data, f)
+	return f, schema.One(data, f)
 }
 
 // labels are the names of classes: a list, or an object whose keys are their numbers.

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"pupil/internal/base/schema"
 	"pupil/internal/net/onnxgraph"
 )
 
@@ -14,7 +15,7 @@ func outputKeys(config []byte, ours bool) (o onnxgraph.Options, rest []byte, err
 		return o, nil, nil
 	}
 	var keys map[string]json.RawMessage
-	if err := json.Unmarshal(config, &keys); err != nil {
+	if err := schema.One(config, &keys); err != nil {
 		return o, nil, err
 	}
 	o.Embedding = string(keys["outputs"]) == "0" || string(keys["num_classes"]) == "0"

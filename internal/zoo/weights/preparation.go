@@ -8,6 +8,7 @@ import (
 	"math"
 	"strings"
 
+	"pupil/internal/base/schema"
 	"pupil/internal/net/arch"
 )
 
@@ -117,13 +118,13 @@ func decodeProcessor(data []byte, usual string, size int, how reading) (p proces
 	if data == nil {
 		data = []byte("{}")
 	}
-	if err := json.Unmarshal(data, &p); err != nil {
+	if err := schema.One(data, &p); err != nil {
 		return p, err
 	}
 	class, toSquare := cmp.Or(p.Type, p.OlderType, usual), p.Square
 	p = processor{Normalize: true, Rescale: true, Scale: 1. / 255, Resize: true, Centre: true, Filter: pilBilinear}
 	if how == asB87f006 {
-		return p, json.Unmarshal(data, &p)
+		return p, schema.One(data, &p)
 	}
 	p.Mean, p.Std = channels{0.5}, channels{0.5}
 	square := edge{length: cmp.Or(size, imageNetSize), both: true}
@@ -154,7 +155,7 @@ func decodeProcessor(data []byte, usual string, size int, how reading) (p proces
 	if toSquare != nil && how == current {
 		p.Size.both = *toSquare
 	}
-	return p, json.Unmarshal(data, &p)
+	return p, schema.One(data, &p)
 }
 
 // apply sets the preparation. For earlier see Options.

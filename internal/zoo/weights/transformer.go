@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 
+	"pupil/internal/base/schema"
 	"pupil/internal/net/arch"
 	"pupil/internal/zoo/hubref"
 	"pupil/internal/zoo/tokenizer"
@@ -77,7 +78,7 @@ func (m *Model) readProcessor(ctx context.Context) ([]byte, error) {
 		Images json.RawMessage `json:"image_processor"`
 	}
 	if err == nil {
-		err = json.Unmarshal(unmarked(data), &both)
+		err = schema.One(data, &both)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", processorFile, err)

@@ -2,10 +2,8 @@
 package exporter
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"image"
 	"path"
 	"slices"
@@ -196,8 +194,8 @@ func (e *Exporter) Export(ctx context.Context, m *model.Model) (*Summary, error)
 		return nil, err
 	}
 	for i, f := range files {
-		if i == 0 || e.page() {
-			s.Bytes += len(f.Data)
+		if files[i].Data = stamped(f); i == 0 || e.page() {
+			s.Bytes += len(files[i].Data)
 		}
 	}
 	if net := c.Quantized.Integer(); net != nil {
@@ -205,14 +203,11 @@ func (e *Exporter) Export(ctx context.Context, m *model.Model) (*Summary, error)
 			return nil, err
 		}
 	}
-	if err := e.checkReplaceable(ctx, b, m, files); err != nil {
-		return nil, err
-	}
 	if !e.folder() && len(files) > 1 { // the second one has the classes' names
 		s.Labels = strings.TrimSuffix(s.File, files[0].Name) + files[1].Name
-		if err := checkLabelFile(ctx, b, files[0], files[1]); err != nil && !e.Replace {
-			return nil, err
-		}
+	}
+	if files, err = e.spareOwnWork(ctx, b, m, files); err != nil {
+		return nil, err
 	}
 	return s, fileset.Write(ctx, b, func(b storage.Bucket) error {
 		for _, f := range files {
@@ -294,50 +289,4 @@ func (e *Exporter) encode(key string, m *model.Model, c export.Config) ([]export
 	}
 	data, err := f.Encode()
 	return []export.File{{Name: key, Data: data}}, err
-}
-
-// checkReplaceable refuses to write over the model itself, or over files that no export has written. An exported model names its student, and a folder has
-// all the files of an export.
-func (e *Exporter) checkReplaceable(ctx context.Context, b storage.Bucket, m *model.Model, files []export.File) error {
-	const largest = 4 << 30
-	if e.Replace {
-		return nil
-	}
-	if !e.folder() {
-		files = files[:1]
-	}
-	var differs string
-	var old []byte
-	whole := true
-	for _, f := range files {
-		there, err := storage.ReadAll(ctx, b, f.Name, largest)
-		if errors.Is(err, storage.ErrNotFound) {
-			whole = false
-		} else if err != nil {
-			return err
-		} else if len(there) > 0 && !bytes.Equal(there, f.Data) {
-			differs, old = f.Name, there
-		}
-	}
-	marked := bytes.Contains(old, []byte("pupil.student")) || e.ending == ".tflite" && bytes.Contains(old, []byte("pupil"))
-	if differs == "" || e.folder() && whole || !e.folder() && marked && !m.IsAt(b, differs) {
-		return nil
-	}
-	return inference.Irreplaceable("--out", differs)
-}
-
-// checkLabelFile refuses to replace a file of names that does not belong to an older file of the model.
-func checkLabelFile(ctx context.Context, b storage.Bucket, model, labels export.File) error {
-	there, err := storage.ReadAll(ctx, b, labels.Name, int64(len(labels.Data))+1)
-	if errors.Is(err, storage.ErrNotFound) || err == nil && bytes.Equal(there, labels.Data) {
-		return nil
-	}
-	old, err := b.Get(ctx, model.Name, 0, 1)
-	if err == nil {
-		return old.Close()
-	}
-	if !errors.Is(err, storage.ErrNotFound) {
-		return err
-	}
-	return usage.Errorf("%s already exists and does not contain the class names of %s; choose another folder for --out", labels.Name, model.Name)
 }

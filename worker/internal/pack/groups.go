@@ -18,7 +18,11 @@ import (
 // findGroups gives the images their groups.
 func (p *Packer) findGroups(ctx context.Context, parts dataset.Parts, o source.Options, c *job.Pack) error {
 	if p.groups == "" && c.FindGroups {
-		p.groups = intake.DetectGroups(ctx, parts, o, func(text string) { p.note("%s", text) })
+		rule, err := intake.DetectGroups(ctx, parts, o, func(text string) { p.note("%s", text) })
+		if err != nil {
+			return err
+		}
+		p.groups = rule
 	}
 	if p.groups == "" {
 		return nil
