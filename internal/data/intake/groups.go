@@ -35,7 +35,7 @@ func FindGroups(ctx context.Context, p dataset.Parts, rule string, o source.Opti
 // NoGroups is the rule that declines groups.
 const NoGroups = "none"
 
-// UseGroups gives the images their groups by a rule of FindGroups, or none with NoGroups, or with "" those of DetectGroups.
+// UseGroups gives the images their groups by a rule of FindGroups, or none with NoGroups, or with "" those of DetectGroups. It says what it has found.
 func UseGroups(ctx context.Context, p dataset.Parts, rule string, o source.Options, say func(string)) error {
 	switch rule {
 	case NoGroups:
@@ -47,6 +47,7 @@ func UseGroups(ctx context.Context, p dataset.Parts, rule string, o source.Optio
 		if err := FindGroups(ctx, p, rule, o); err != nil {
 			return fmt.Errorf("--groups: %w", err)
 		}
+		say(fmt.Sprintf("note: by --groups %.80s, %s", rule, countGroups(p)))
 	}
 	return nil
 }
@@ -73,12 +74,23 @@ func DetectGroups(ctx context.Context, p dataset.Parts, o source.Options, say fu
 			return "", fmt.Errorf(unreadable, found.Unreadable)
 		}
 		setGroups(p, found.Rule, groups)
-		named := slices.DeleteFunc(groups, func(group string) bool { return group == "" })
-		say(fmt.Sprintf("note: by %s, %s are in %d groups, each of which is either learned or held out (--groups none declines)",
-			found.Where, plural.Count(len(named), "image"), len(subset.Without(named, nil))))
+		say(fmt.Sprintf("note: by %s, %s, each of which is either learned or held out (--groups none declines)", found.Where, countGroups(p)))
 		return found.Rule, nil
 	}
 	return "", nil
+}
+
+// countGroups says how many images are in how many groups.
+func countGroups(p dataset.Parts) string {
+	images, groups := 0, map[string]bool{}
+	for _, s := range p {
+		for m := range s.All {
+			if m.Group != "" {
+				images, groups[m.Group] = images+1, true
+			}
+		}
+	}
+	return fmt.Sprintf("%s %s in %s", plural.Count(images, "image"), plural.Word(images, "is", "are"), plural.Count(len(groups), "group"))
 }
 
 // labelledBy reports whether some groups, which begin with those of the source's images, are its labels or coarser than these. None could then be held out.
