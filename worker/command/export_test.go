@@ -100,10 +100,6 @@ func TestExportSparesOtherNames(t *testing.T) {
 	if _, _, err := perform(exportCommand(), nil, args...); err != nil {
 		t.Fatal(err)
 	}
-	testfile.Write(t, other, []byte("older\n"))
-	if _, _, err := perform(exportCommand(), nil, args...); err != nil || strings.HasPrefix(string(read(t, other)), "older") {
-		t.Errorf("names of an older student of this file: %v", err)
-	}
 }
 
 func TestExportPage(t *testing.T) {

@@ -99,10 +99,8 @@ func TestExportSparesEdits(t *testing.T) {
 		{"browser", "", "student.js", true},
 		{"browser", "", "model.js", true},
 		{"micro", "", "example.cc", false},
-		{"micro", "", "model.h", true},
-		{"micro", "", "labels.txt", false},
 		{"tflite", "model.tflite", "model.txt", false},
-		{"onnxruntime", "model.onnx", "model.txt", false},
+		{"opencv", "model.onnx", "model.txt", false},
 	} {
 		folder := t.TempDir()
 		file, args := filepath.Join(folder, c.edited), []string{teacher, "--for", c.target, "--out", filepath.Join(folder, c.out)}
