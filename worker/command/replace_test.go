@@ -99,7 +99,7 @@ func TestExportSparesEdits(t *testing.T) {
 		{"browser", "", "student.js", true},
 		{"browser", "", "model.js", true},
 		{"micro", "", "example.cc", false},
-		{"tflite", "model.tflite", "model.txt", false},
+		{"tflite", "model.tflite", "labelmap.txt", false},
 		{"opencv", "model.onnx", "model.txt", false},
 	} {
 		folder := t.TempDir()

@@ -159,7 +159,8 @@ func TestMalformedFramesAreBadImages(t *testing.T) {
 	short.Cr, alpha.A = short.Cr[:32*23], nil
 	model := open(t, clothes)
 	for i, frame := range []image.Image{
-		short, alpha, (*image.RGBA)(nil), image.NewPaletted(r, nil), struct{ image.Image }{short},
+		short, alpha, (*image.RGBA)(nil), image.NewPaletted(r, nil),
+		struct{ image.Image }{short},
 		&image.Gray{Pix: make([]byte, 64*47), Rect: r},
 		&image.NRGBA{Pix: make([]byte, 4*64*47), Stride: 64, Rect: r},
 		&image.Gray16{Pix: make([]byte, 64*47, 2*64*47), Stride: 2 * 64, Rect: r},

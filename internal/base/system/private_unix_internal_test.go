@@ -36,7 +36,8 @@ func TestClosedTo(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if got := closedTo([]string{"clinic/photos", "new", "", os.DevNull}, []string{"runs/new"}, func(name string) bool { return strings.HasSuffix(name, ".jpg") }); got != c.want {
+		isJPEG := func(name string) bool { return strings.HasSuffix(name, ".jpg") }
+		if got := closedTo([]string{"clinic/photos", "new", "", os.DevNull}, []string{"runs/new"}, isJPEG); got != c.want {
 			t.Errorf("%s with %o: got %o, want %o", c.path, c.mode, got, c.want)
 		}
 	}
