@@ -29,11 +29,15 @@ func (v *surveyor) chooseRecalls(ctx context.Context) (confidence.Recalls, error
 	if len(v.MinRecall) > 0 && !takes {
 		return nil, usage.Errorf("--min-recall applies only to a student that learns classes, tags or boxes; leave it out")
 	}
-	if v.MinRecall != nil || !takes {
+	if v.MinRecall != nil || !takes && !v.replaces {
 		return v.MinRecall, nil
 	}
-	kept := confidence.Recalls{}
-	for name, recall := range v.oldRecalls(ctx) {
+	old, kept := v.oldRecalls(ctx), confidence.Recalls{}
+	if v.replaces && len(old) > 0 {
+		return nil, usage.Errorf("the model has --min-recall %s, which a shrunk student cannot keep; pass --min-recall %s, and set it again with pupil calibrate",
+			plain.Line(old.String()), confidence.NoRecalls)
+	}
+	for name, recall := range old {
 		if u := v.update; u != nil {
 			name = cmp.Or(u.changes.Renamed[name], name)
 		}
@@ -52,6 +56,8 @@ func (v *surveyor) oldRecalls(ctx context.Context) confidence.Recalls {
 	var addresses []string
 	if v.update != nil {
 		addresses = []string{v.Update.From, v.update.parent.Student} // The first may have a better model, or be only a job's folder.
+	} else if v.replaces {
+		addresses = []string{v.Teacher}
 	} else if v.start != nil && len(v.models.history(v.start).Images) > 0 { // Published weights have no recalls.
 		addresses = []string{v.Start}
 	}

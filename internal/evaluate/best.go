@@ -69,6 +69,12 @@ func (e *evaluation) chooseBest(ctx context.Context, final, measured *model.Mode
 	if err := c.setGoal(r); err != nil {
 		return err
 	}
+	if v.Best != "" {
+		var err error
+		if e.inForce, err = e.recallsInForce(ctx, final); err != nil {
+			return err
+		}
+	}
 	slow, err := c.tryForms(ctx)
 	keepsQuick := err == nil && v.QuickStudent && c.quickens()
 	if keepsQuick {

@@ -40,7 +40,7 @@ func (c *contest) tryForms(ctx context.Context) (obstacle string, err error) {
 		return "", err
 	case own == nil || !own.Own() || !own.Task().Traits().ByClass || len(own.Classes) < 2 || m.ExpectsFaces(nil):
 		return "only a student that tells classes by itself has one", nil
-	case v.MinRecall != "" || own.Recalls() != nil:
+	case v.MinRecall != "" || own.Recalls() != nil || c.inForce != nil:
 		return "with --min-recall, the student answers alone", nil
 	case m.State.Ranges != nil:
 		return "the student already runs in integers", nil

@@ -65,7 +65,7 @@ type Report struct {
 	Comparison *comparison.Table `json:"comparison,omitempty"` // with the student that the job continues
 	Choice     *wire.Choice      `json:"choice,omitempty"`     // only with Config.Run: if the job has evaluate.best or quick_student, or its teacher is clearly ahead
 
-	Beyond string `json:"beyond_limits,omitempty"` // how the delivered model exceeds one of the user's limits; "": it keeps them
+	Beyond string `json:"beyond_limits,omitempty"` // how the delivered model exceeds one of the user's limits, or lacks a recall; "": it keeps them
 }
 
 // Shortfall says what the user has asked for and the delivered model lacks, or returns "".
@@ -162,7 +162,7 @@ func (e *evaluation) measureAll(ctx context.Context, folder storage.Bucket) (*Re
 		err = e.chooseBest(ctx, final, m, r)
 	}
 	if err == nil {
-		err = cmp.Or(e.operate(ctx, final, r), e.checkLimits(ctx, final, r))
+		err = cmp.Or(e.checkLimits(ctx, final, r), e.operate(ctx, final, r))
 	}
 	if err != nil {
 		return nil, err
@@ -314,11 +314,12 @@ type evaluation struct {
 	missing []string         // classes of the held-out images that the training images lack
 	known   int              // held-out images that are training images, too
 
-	teacherCost *wire.Cost      // nil: it has not been measured yet
-	seen        map[string]bool // sums of the held-out and validation images that the student has learned, and of the familiar ones
-	numbers     map[string]int  // of the held-out images that are none, by their sums
-	fitted      bool            // the classifier next to the student is one that this evaluation has fitted
-	cached      int             // results that came from the cache
+	teacherCost *wire.Cost         // nil: it has not been measured yet
+	inForce     confidence.Recalls // that the run has answered with before a new choice of model; nil: there are none
+	seen        map[string]bool    // sums of the held-out and validation images that the student has learned, and of the familiar ones
+	numbers     map[string]int     // of the held-out images that are none, by their sums
+	fitted      bool               // the classifier next to the student is one that this evaluation has fitted
+	cached      int                // results that came from the cache
 
 	validation *dataset.Dataset // chooses thresholds and temperatures; nil: test does
 	review     dataset.Review   // of the training images, compared with the held-out ones

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"pupil/internal/base/plain"
 	"pupil/internal/job/wire"
 	"pupil/internal/learn/confidence"
 	"pupil/internal/model"
@@ -11,44 +12,63 @@ import (
 	"pupil/storage"
 )
 
-// operate makes the job's recalls the default of the models that the run leaves, and reports what they cost in the one that answers for it.
-// A model that has recalls keeps them, since its user may have chosen others since.
+// recallsInForce returns those of the model that answers for the run before a new choice, or nil.
+func (e *evaluation) recallsInForce(ctx context.Context, student *model.Model) (confidence.Recalls, error) {
+	m, err := model.Load(ctx, storage.Prefix(e.Run, wire.BestFolder))
+	if err != nil { // There is none, or one that is replaced because it is damaged.
+		m = student
+	}
+	c, err := m.Present(ctx)
+	if err != nil || c == nil {
+		return nil, context.Cause(ctx)
+	}
+	return c.Recalls(), nil
+}
+
+// operate gives the models that the run leaves their recalls, and reports what these cost in the one that answers for it. The student has the job's, unless its
+// user has chosen others since. A new best model has those that were in force before it.
 func (e *evaluation) operate(ctx context.Context, student *model.Model, r *Report) error {
 	wanted, err := e.job.Spec.Evaluate.Recalls()
-	if err != nil || len(wanted) == 0 {
+	if err != nil || len(wanted)+len(e.inForce) == 0 {
 		return err
 	}
-	models := []*model.Model{student}
-	if r.Choice != nil && e.job.Spec.Evaluate.Best != "" {
-		best, err := model.Load(ctx, storage.Prefix(e.Run, wire.BestFolder))
-		if err != nil {
-			return err
+	refusal, err := e.hold(ctx, student, wanted, false, r)
+	if err == nil && r.Choice != nil && e.job.Spec.Evaluate.Best != "" {
+		var best *model.Model
+		if best, err = model.Load(ctx, storage.Prefix(e.Run, wire.BestFolder)); err == nil && e.inForce != nil {
+			refusal, err = e.hold(ctx, best, e.inForce, true, r)
+		} else if err == nil {
+			refusal, err = e.hold(ctx, best, wanted, false, r)
 		}
-		models = append(models, best)
 	}
-	var refusal error
-	for _, m := range models {
-		c, err := m.Present(ctx)
-		if err != nil || c == nil {
-			return err
-		}
-		if refusal = c.CheckRecalls(wanted); refusal != nil {
-			break
-		}
-		if e.Run != nil && c.Recalls() == nil {
-			if err := m.SaveRecalls(ctx, c, wanted); err != nil {
-				return err
-			}
-		}
-		refusal = c.UseRecalls(nil)
-		r.Points = c.Points()
+	if refusal != nil && e.inForce != nil {
+		r.Beyond = fmt.Sprintf("it cannot give --min-recall %s: %v", plain.Text(e.inForce.String()), refusal)
 	}
 	if v := r.Verdict; v != nil && refusal != nil {
 		finding := fmt.Sprintf("It cannot give the recall that was asked for: %v. Until then, it answers only with --min-recall %s, or with a recall that it can give.",
 			refusal, confidence.NoRecalls)
 		v.Findings, v.Brief, v.Caveats = append(v.Findings, finding), append(v.Brief, finding), append(v.Caveats, finding)
 	}
-	return nil
+	return err
+}
+
+// hold makes some recalls a model's default, if it has none or they are to replace its own. It reports what they cost, or returns why they cannot hold.
+func (e *evaluation) hold(ctx context.Context, m *model.Model, wanted confidence.Recalls, replace bool, r *Report) (refusal, err error) {
+	c, err := m.Present(ctx)
+	if err != nil || c == nil || len(wanted) == 0 {
+		return nil, err
+	}
+	if refusal = c.CheckRecalls(wanted); refusal != nil {
+		return refusal, nil
+	}
+	if e.Run != nil && (replace || c.Recalls() == nil) {
+		if err := m.SaveRecalls(ctx, c, wanted); err != nil {
+			return nil, err
+		}
+	}
+	refusal = c.UseRecalls(nil)
+	r.Points = c.Points()
+	return refusal, nil
 }
 
 // reach measures the student in a folder at the recalls of Config.MinRecall, on the held-out images.

@@ -90,9 +90,10 @@ func (m *Model) Identity() any {
 		Detector  yolo.Convention `json:",omitzero"`
 		Rough     bool            `json:",omitempty"`
 		Coarse    bool            `json:",omitempty"`
+		Draft     bool            `json:",omitempty"`
 	}{
 		cmp.Or(m.base, m.Digest), m.Config.Config, m.view.Config(), m.Int8 || m.variant.Model == cascade.Int8, max(m.MaxPixels, augment.MaxPixels),
-		m.rescales, native, m.variant.Rough, m.Coarse,
+		m.rescales, native, m.variant.Rough, m.Coarse, m.Config.Draft,
 	}
 }
 

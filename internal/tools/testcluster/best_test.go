@@ -189,7 +189,7 @@ func TestMinAccuracy(t *testing.T) {
 	}
 }
 
-// TestBestKeepsTheLimits: a later choice is bound by the limits of the training, until they are lifted.
+// TestBestKeepsTheLimits: a later choice is bound by the limits of the training until they are lifted, and by a recall that was set since.
 func TestBestKeepsTheLimits(t *testing.T) {
 	t.Parallel()
 	folder, programs := clothes(t, 40), testcluster.Build(t)
@@ -197,6 +197,11 @@ func TestBestKeepsTheLimits(t *testing.T) {
 	exits(t, folder, programs.Worker, "eval run --best", "keeping the run's --max-mb 0.6(?s:.*)run/best is the student", 0)
 	exits(t, folder, programs.Worker, "eval run --best=cascade", "beyond --max-mb 0.6", 2)
 	exits(t, folder, programs.Worker, "eval run --best=cascade --max-mb 0", "run/best is the cascade", 0)
+	runIn(t, folder, programs.Worker, "calibrate run few/test --min-recall 1=0.7")
+	exits(t, folder, programs.Worker, "eval run --best=int8", "with --min-recall, the student answers alone", 2)
+	exits(t, folder, programs.Coordinator, "train few/train small --teacher run/best --shrink 0.5", "a shrunk student cannot keep", 2)
+	exits(t, folder, programs.Worker, "eval run --best=teacher --max-mb 0", "cannot give --min-recall 1=0.7", 5)
+	exits(t, folder, programs.Worker, "predict run few/test", "the model has --min-recall 1=0.7", 2)
 	exits(t, folder, programs.Coordinator, "train few/train chip --integer --max-ms 2 --teacher none", "--max-ms is a time on this machine", 2)
 }
 
