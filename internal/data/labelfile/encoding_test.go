@@ -14,6 +14,7 @@ func TestOnlyUsedCellsMustBeReadable(t *testing.T) {
 	for _, c := range []struct{ text, task, want string }{
 		{"Gr\xf6\xdfen\nfile,label,\xb0C\n1.jpg,good,5 \xb0C\n2.jpg,bäd,\n", "", "good,bäd,"},
 		{`[{"file": "1.jpg", "label": "good", "by": "J` + "\xfc" + `rgen"}, {"file": "2.jpg", "label": "bad"}]`, "", "good,bad,"},
+		{`[{"file": "1.jpg", "label": "good", "by": "J` + "\xfc" + `rgen"}]`, "", "good,,"},
 		{fmt.Sprintf(cvat, "ISO-8859-1"), "", "café,,"},
 		{fmt.Sprintf(cvat, "UTF-8"), "", "line 1 is not UTF-8"},
 		{"file,label,remark\n1.jpg,good,\xb0C\n2.jpg,b\xe4d,\n", "", "line 3 is not UTF-8"},

@@ -133,7 +133,7 @@ func (b *Builder) record(v any) error {
 func tabulate(all values, single bool, images *Index) (rows, error) {
 	var b Builder
 	for document, err := range all {
-		if object, ok := document.(map[string]any); err == nil && ok && single {
+		if object, ok := document.(map[string]any); err == nil && ok && single && !isRecord(object, images) {
 			err = b.members(object, images)
 		} else if err == nil {
 			err = b.record(document)
@@ -143,6 +143,19 @@ func tabulate(all values, single bool, images *Index) (rows, error) {
 		}
 	}
 	return b.rows(), nil
+}
+
+// isRecord reports whether an object is about one image, which one of its values names, as {"file": "1.jpg", "label": "cat"} is.
+func isRecord(object map[string]any, images *Index) bool {
+	files, found := 0, false
+	for key, v := range object {
+		if images.has(key) {
+			return false
+		} else if text, _ := scalar(v); isImage(text) {
+			files, found = files+1, images.has(text)
+		}
+	}
+	return len(object) > 1 && files == 1 && found
 }
 
 // members adds the rows of {"1.jpg": "cat"}, {"1.jpg": {"label": "cat"}}, {"cat": ["1.jpg"]} and {"train": [RECORD, ...]}.
