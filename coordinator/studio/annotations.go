@@ -33,9 +33,10 @@ type annotations struct {
 type annotated struct {
 	album.File
 	label
-	path          string
-	sum           album.Sum // 0: it has not been read yet, or cannot be
-	test, waiting bool      // it is in the test set, and its label there is still to be drawn
+	path            string
+	sum             album.Sum // 0: it has not been read yet, or cannot be
+	test, waiting   bool      // it is in the test set, and its label there is still to be drawn
+	inPage, guessed bool      // the user has annotated it here, and with a guess in sight
 }
 
 type label struct {
@@ -55,33 +56,28 @@ func (s *Studio) refresh() error {
 	}
 	s.reading.Lock()
 	defer s.reading.Unlock()
+	if !s.project.located.Load() {
+		return nil
+	}
 	record, err := assisted.Read(s.project.Folder)
 	if err != nil {
 		return err
-	}
-	inPage := func(sum album.Sum) bool {
-		_, recorded := record.Kind(sum.String())
-		return recorded
-	}
-	if !s.project.located.Load() {
-		s.album.Reserve(inPage)
-		return nil
 	}
 	choices, err := s.project.Choices()
 	if err != nil {
 		return err
 	}
-	now, err := s.readAnnotations(s.annotations.Load())
+	now, err := s.readAnnotations(s.annotations.Load(), record)
 	if err == nil {
 		s.annotations.Store(now)
-		s.album.Reserve(now.reserved(inPage))
+		s.album.Reserve(now.reserved())
 		s.assistant.Set(now.folder(choices.words()))
 	}
 	return err
 }
 
 // readAnnotations takes the labels whose files have not changed from an earlier reading.
-func (s *Studio) readAnnotations(before *annotations) (*annotations, error) {
+func (s *Studio) readAnnotations(before *annotations, record assisted.Record) (*annotations, error) {
 	p, a, revision := s.project, &annotations{at: map[album.Path]int{}}, fnv.New64a()
 	test, err := p.testSet()
 	if err != nil {
@@ -102,7 +98,8 @@ func (s *Studio) readAnnotations(before *annotations) (*annotations, error) {
 		if m.label = readLabel(file, a.classes, old); owners[file] != "" || annotation.IsList(filepath.Base(file)) {
 			m.label = label{fault: fmt.Sprintf("its label file would be that of %s; rename the image", cmp.Or(owners[file], "the classes"))}
 		}
-		m.test = test.Has(sum)
+		kind, recorded := record.Kind(sum.String())
+		m.test, m.inPage, m.guessed = test.Has(sum), recorded, kind != assisted.Own
 		m.waiting = m.test && (!test[sum] || m.boxes == nil)
 		owners[file], a.at[m.Path], a.images = m.Name, i, append(a.images, m)
 		fmt.Fprintln(revision, m.Path, m.sum, m.version, m.test, m.waiting)
@@ -150,9 +147,11 @@ func mixed(images []annotated) []annotated {
 // probes returns the test images on which the guesses are measured.
 func (a *annotations) probes() []annotated { return subset.Spread(a.where(measures), album.TestBatch) }
 
-// reserved says which images the test set must leave: those that the user has annotated in the page, and a few of each class.
-func (a *annotations) reserved(inPage func(album.Sum) bool) func(album.Sum) bool {
+// reserved says which images the test set must leave: a few of each class, and those that the user has annotated in the page. Accepted guesses are no longer
+// spared once under a third of the images are open, since these are then mostly the ones that the teacher has got wrong.
+func (a *annotations) reserved() func(album.Sum) bool {
 	reserved, examples := map[album.Sum]bool{}, map[string]int{}
+	leftOver := 2*len(a.where(open)) < len(a.where(learned))
 	for _, m := range mixed(a.where(learned)) {
 		classes := map[string]bool{}
 		for _, b := range m.boxes {
@@ -163,7 +162,7 @@ func (a *annotations) reserved(inPage func(album.Sum) bool) func(album.Sum) bool
 			examples[class]++
 			needed = needed || examples[class] <= sorter.FewLabels
 		}
-		reserved[m.sum] = reserved[m.sum] || needed || inPage(m.sum)
+		reserved[m.sum] = reserved[m.sum] || needed || m.inPage && !(m.guessed && leftOver)
 	}
 	return func(sum album.Sum) bool { return reserved[sum] }
 }

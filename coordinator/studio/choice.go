@@ -1,6 +1,7 @@
 package studio
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"os"
@@ -38,6 +39,15 @@ func (p *Project) modelInUse(number int) (model, folder string) {
 	return job.BestStudent, p.training(number, runFolder, wire.StudentFolder)
 }
 
+// modelFolders returns those of a training's student, and of the model in use if that has its own.
+func (p *Project) modelFolders(number int) []string {
+	folders := []string{p.training(number, runFolder, wire.StudentFolder)}
+	if _, inUse := p.modelInUse(number); inUse == p.training(number, runFolder, wire.BestFolder) {
+		folders = append(folders, inUse)
+	}
+	return folders
+}
+
 // chooseModel writes one of a training's models, which is then the one in use.
 func (s *Studio) chooseModel(w http.ResponseWriter, r *http.Request) (any, error) {
 	n, err := s.number(r)
@@ -51,9 +61,36 @@ func (s *Studio) chooseModel(w http.ResponseWriter, r *http.Request) (any, error
 	if !slices.Contains(job.BestValues(), model) {
 		return nil, refuse("the model must be one of %s, not %.40q", strings.Join(job.BestValues(), ", "), model)
 	}
+	defer s.tuned.Add(1)
+	return nil, s.switchModel(s.life, n, model) // The work outlasts a closed page.
+}
+
+// switchModel puts one of a training's models in use, with the student's recall. If that model cannot give the recall, the earlier one stays.
+func (s *Studio) switchModel(ctx context.Context, number int, model string) error {
 	s.choosing.Lock()
 	defer s.choosing.Unlock()
-	return nil, deliver(s.life, s.project.training(n, runFolder), model) // The work outlasts a closed page.
+	p := s.project
+	before, _ := p.modelInUse(number)
+	wanted, err := s.recallsOf(ctx, number)
+	if err != nil {
+		return err
+	}
+	use := func(model string) error {
+		err := deliver(ctx, p.training(number, runFolder), model)
+		if s.forgetCalibration(number); err != nil || len(wanted) == 0 {
+			return err
+		}
+		return s.giveRecalls(ctx, number, wanted)
+	}
+	if err := use(model); err != nil || len(wanted) == 0 {
+		return err
+	}
+	_, folder := p.modelInUse(number)
+	_, c, err := openClassifier(ctx, folder)
+	if err != nil || c == nil || c.UseRecalls(nil) == nil {
+		return err
+	}
+	return cmp.Or(use(before), refuse("that model cannot give your recall, since too few labelled images are new to it; add to the test set, or use the likelier class"))
 }
 
 // deliver makes one of a run's models its best, as pupil eval --best does.

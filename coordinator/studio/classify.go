@@ -9,6 +9,7 @@ import (
 
 	"pupil/internal/base/system"
 	"pupil/internal/data/source"
+	"pupil/internal/learn/confidence"
 	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/task/classes"
@@ -20,9 +21,10 @@ type question struct {
 	labelled bool   // the answers name the classes that the folder gives them
 	image    []byte
 
-	top     int  // classes in each answer
-	threads int  // 0: all
-	explain bool // each answer has its heat map
+	top      int  // classes in each answer
+	threads  int  // 0: all
+	explain  bool // each answer has its heat map
+	atRecall bool // the model's recall holds; else the answer is the likeliest class
 }
 
 // classify returns the answers of the model in a folder, as pupil predict would give them. It leaves out the images that cannot be decoded.
@@ -32,7 +34,11 @@ func classify(ctx context.Context, folder string, q question) ([]Answer, error) 
 	if err != nil {
 		return nil, err
 	}
-	p, err := quiet.OpenPredictor(ctx, m, inference.Choice{})
+	var choice inference.Choice
+	if !q.atRecall {
+		choice.MinRecall = confidence.Recalls{}
+	}
+	p, err := quiet.OpenPredictor(ctx, m, choice)
 	if err != nil {
 		return nil, err
 	}

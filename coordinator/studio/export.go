@@ -95,7 +95,7 @@ func (s *Studio) describeExport(ctx context.Context, number int, id string) (fac
 	if err != nil {
 		return facts{}, missing(err)
 	}
-	key := fmt.Sprint(number, made.ModTime(), id, names)
+	key := fmt.Sprint(number, made.ModTime(), id, names, s.project.operatingPoint(number))
 	s.facts.mu.Lock()
 	defer s.facts.mu.Unlock()
 	if f, ok := s.facts.known[key]; ok {

@@ -124,7 +124,7 @@ func (s *Studio) showBoxes(w http.ResponseWriter, r *http.Request) (any, error) 
 		}
 		m := a.images[at]
 		b := boxed{Path: p, Stamp: m.Stamp(), Version: m.version, Boxes: []prelabel.Box{}, Done: learned(m) || measures(m), Test: m.test, Fault: m.fault}
-		if m.boxes != nil { // an earlier build may have drawn an annotated image for the test set
+		if m.boxes != nil && !(m.waiting && m.guessed) { // A test image is annotated without the guess that was once accepted for it.
 			b.Boxes = prelabel.Given(m.boxes)
 		} else if open(m) {
 			b.Boxes, b.Faint = append(b.Boxes, guesses[m.sum].Boxes...), guesses[m.sum].Faint

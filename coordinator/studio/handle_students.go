@@ -54,6 +54,13 @@ func (s *Studio) student(_ http.ResponseWriter, r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if shown, _ := s.project.shown(); n == shown && !s.project.located.Load() { // The test set may have changed.
+		s.choosing.Lock()
+		err = s.calibrate(r.Context(), n, false)
+		if s.choosing.Unlock(); err != nil && r.Context().Err() == nil { // Its results are still worth showing.
+			s.config.Logger.Warn("calibrate the student", "number", n, "err", err)
+		}
+	}
 	result, err := s.tested(r.Context(), n)
 	if err != nil {
 		return nil, err
@@ -80,6 +87,13 @@ func (s *Studio) show(w http.ResponseWriter, r *http.Request) (any, error) {
 	}
 	if !s.project.finished(n) {
 		return nil, fmt.Errorf("%w: there is no student %d", ErrMissing, n)
+	}
+	before, err := s.project.shown()
+	if err == nil {
+		err = s.carryRecalls(r.Context(), before, n)
+	}
+	if err != nil {
+		return nil, err
 	}
 	return nil, s.project.choose(func(c *Choices) { c.Shown = n })
 }
@@ -108,7 +122,9 @@ func (s *Studio) mistakes(_ http.ResponseWriter, r *http.Request) (any, error) {
 		return nil, err
 	}
 	answers, err := s.project.answers(n)
-	if result.Test != nil {
+	if result.Operated != nil {
+		answers = result.Operated.answers
+	} else if result.Test != nil {
 		answers = result.Test.answers
 	}
 	answers = wrong(answers)
@@ -201,5 +217,5 @@ func (s *Studio) ask(ctx context.Context, number int, data []byte) ([]Answer, er
 	if s.project.located.Load() {
 		return tryBoxes(ctx, student, data)
 	}
-	return classify(ctx, student, question{image: data, top: 5, explain: job.OfStudent(model)}) // A teacher has no heat maps.
+	return classify(ctx, student, question{image: data, top: 5, atRecall: true, explain: job.OfStudent(model)}) // A teacher has no heat maps.
 }

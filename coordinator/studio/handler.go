@@ -26,13 +26,15 @@ type State struct {
 	Training  *Training   `json:"training"` // null: none is under way
 	Students  []int       `json:"students"` // numbers of the finished trainings, the newest first
 	Shown     int         `json:"shown"`    // of the one in use; 0: none
+	Tuned     int64       `json:"tuned"`    // counts the choices of a model or a recall
 	Cluster   string      `json:"cluster"`  // that trains; "": this machine does
 
-	Task  string       `json:"task"`  // classes or boxes; "": the user has not been asked
-	Boxes *boxesState  `json:"boxes"` // null for classes
-	Album album.Status `json:"album"`
-	Undo  string       `json:"undo"` // what /undo would take back; "": nothing
-	Redo  string       `json:"redo"`
+	Task   string       `json:"task"`  // classes or boxes; "": the user has not been asked
+	Boxes  *boxesState  `json:"boxes"` // null for classes
+	Album  album.Status `json:"album"`
+	Undo   string       `json:"undo"` // what /undo would take back; "": nothing
+	Redo   string       `json:"redo"`
+	Edited Edited       `json:"edited"`
 
 	Order []string    `json:"order"` // the classes by their digits; "": a free one
 	News  *album.News `json:"news"`  // since the student in use was trained; null: there is none
@@ -163,17 +165,19 @@ func read(w http.ResponseWriter, r *http.Request, to any) error {
 
 func (s *Studio) state(http.ResponseWriter, *http.Request) (any, error) {
 	p := s.project
-	st := State{Folder: p.Folder, Limits: limits}
+	st := State{Folder: p.Folder, Limits: limits, Edited: p.lastEdit(), Tuned: s.tuned.Load()}
 	var err error
 	if uploaded := s.uploaded.Swap(false); uploaded || s.album.Stale() {
 		if err := p.gather(); err != nil {
 			s.config.Logger.Warn("move loose images to the unsorted ones", "err", err)
 		}
-		refresh := s.refresh
-		if uploaded && p.located.Load() { // an archive may have chosen the task, or brought a test set
-			refresh = s.settle
+		if uploaded { // An upload may have chosen the task, or changed the test set.
+			err = s.settle()
 		}
-		if err := refresh(); err != nil {
+		if err == nil && !(uploaded && p.located.Load()) { // For boxes, settle has done that.
+			err = s.refresh()
+		}
+		if err != nil {
 			return nil, err
 		}
 	}

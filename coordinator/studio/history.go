@@ -18,6 +18,18 @@ type history struct {
 	grows        time.Time // until when further uploads join the last edit
 }
 
+// Edited tells a page whether its request has changed anything, and what. It leaves uploads out, which go on meanwhile.
+type Edited struct {
+	Count int    `json:"count"` // of the edits since the studio was started
+	Title string `json:"title"` // of the last one
+}
+
+func (p *Project) lastEdit() Edited {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.edited
+}
+
 // edit collects the steps of one thing that the user does to the folder.
 type edit struct {
 	root  string
@@ -31,7 +43,8 @@ func (p *Project) edit(title string, change func(*edit) error) error {
 	e := &edit{root: p.Folder}
 	err := change(e)
 	if len(e.steps) > 0 {
-		p.history.grows = time.Time{}
+		p.history.grows, p.edited = time.Time{}, Edited{p.edited.Count + 1, title}
+		p.index.outdate()
 	}
 	return errors.Join(err, p.record(event{eventEdit, title, e.steps}))
 }
@@ -126,6 +139,7 @@ func (p *Project) undo(again bool) (failed error) {
 		}
 	}
 	e.Kind, p.history.grows = kind, time.Time{}
+	p.index.outdate()
 	return errors.Join(failed, p.record(e))
 }
 

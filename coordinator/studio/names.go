@@ -72,11 +72,12 @@ func imageName(below string) string {
 
 // Planned is what becomes of a file that somebody wants to bring.
 type Planned struct {
-	Class    string `json:"class"`          // "": it has none yet
-	Name     string `json:"name"`           // in the class
-	Archive  bool   `json:"archive"`        // its images are taken out of it
-	Refused  string `json:"refused"`        // why it is not taken; "": it is
-	Unsorted bool   `json:"heap,omitempty"` // of an archive: images outside its folders are unsorted, and not of a class with the archive's name
+	Class    string `json:"class"`              // "": it has none yet
+	Name     string `json:"name"`               // in the class
+	Archive  bool   `json:"archive"`            // its images are taken out of it
+	Refused  string `json:"refused"`            // why it is not taken; "": it is
+	Unsorted bool   `json:"heap,omitempty"`     // of an archive: images outside its folders are unsorted, and not of a class with the archive's name
+	Fallback string `json:"fallback,omitempty"` // of an archive: the class of all its images, unless they come with classes of their own
 }
 
 // Plan says what becomes of files with these paths: class is that of all, or "" where their folders name it. Files that systems have left among them

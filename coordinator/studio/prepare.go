@@ -128,6 +128,9 @@ func (s *Studio) gatherImages(ctx context.Context, number int, c *plan.Config, w
 	if err := writeJSON(p.training(number, snapshotFile), now); err != nil {
 		return err
 	}
+	if err := s.planRecall(ctx, c, listing, now.Used); err != nil {
+		return err
+	}
 	return p.link(number, listing)
 }
 

@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 
 	"pupil/augment/filetype"
+	"pupil/coordinator/studio/album"
 	"pupil/internal/base/disk"
 	"pupil/internal/base/system"
 	"pupil/internal/data/assisted"
@@ -43,6 +44,8 @@ type Project struct {
 	mu      sync.Mutex // of changes to the images' folders and to the choices
 	busy    map[string]bool
 	history history
+	index   imageIndex
+	edited  Edited
 	located atomic.Bool // its task is boxes
 }
 
@@ -85,7 +88,7 @@ func OpenProject(folder string) (*Project, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	p := &Project{Folder: folder, busy: map[string]bool{}}
+	p := &Project{Folder: folder, busy: map[string]bool{}, index: imageIndex{sums: map[string]album.Sum{}}}
 	if err := p.adoptKept(); err != nil {
 		return nil, err
 	}

@@ -65,10 +65,10 @@ func TestUploadGoesOn(t *testing.T) {
 	if a, err := p.Arrived(u); err != nil || a.Have != half {
 		t.Fatalf("after a restart: %+v, %v", a, err)
 	}
-	if a, err := p.Receive(u, half, bytes.NewReader(data[half:])); err != nil || !a.Done || a.Known || a.Name != "1.png" {
+	if a, err := p.Receive(u, half, bytes.NewReader(data[half:])); err != nil || !a.Done || a.Fate != fateAdded || a.Name != "1.png" {
 		t.Fatalf("the rest: %+v, %v", a, err)
 	}
-	if a, err := p.Arrived(u); err != nil || !a.Known {
+	if a, err := p.Arrived(u); err != nil || a.Fate != fateKnown {
 		t.Errorf("the same image: %+v, %v", a, err)
 	}
 	other := drawn(t, 2)
@@ -219,7 +219,7 @@ func TestUnpack(t *testing.T) {
 		if err := p.unpack(t.Context(), waiting[0], func(u Unpacking) { last = u }); err != nil {
 			t.Fatal(err)
 		}
-		if last.Added != 2 || len(last.LeftOut) != 1 || !last.Over || last.Error != "" || strings.Contains(last.LeftOut[0].Picture, p.Folder) {
+		if last.Fates[fateAdded] != 2 || len(last.LeftOut) != 1 || !last.Over || last.Error != "" || strings.Contains(last.LeftOut[0].Picture, p.Folder) {
 			t.Errorf("%s: %+v", archive, last)
 		}
 		if got, err := p.Classes(); err != nil || !slices.Equal(got, []Class{{"rose", 1}, {"tulip", 1}}) {

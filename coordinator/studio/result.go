@@ -57,6 +57,7 @@ type Result struct {
 
 	Names      []string    `json:"names"`      // of its classes, as they are called now, sorted
 	Unlabelled int         `json:"unlabelled"` // of the images that it was trained on
+	Assisted   bool        `json:"assisted"`   // some of its labels were given beside a guess, and none of these was held out
 	Student    string      `json:"student"`    // its architecture
 	Teacher    string      `json:"teacher"`    // likewise; "": it had none
 	Costs      *wire.Costs `json:"costs"`      // null: an earlier build has trained it
@@ -176,7 +177,7 @@ func (p *Project) Result(number int) (*Result, error) {
 	}
 	if m := w.Made; m != nil {
 		r.Train, r.Unlabelled, r.Student, r.Teacher, r.Warnings = m.Train, m.Unlabelled, m.Architecture, m.Teacher, m.Warnings
-		r.Warnings = slices.DeleteFunc(r.Warnings, aboutWaiting)
+		r.Warnings, r.Assisted = slices.DeleteFunc(r.Warnings, aboutWaiting), m.Assisted
 		for _, class := range m.Classes {
 			r.Names = append(r.Names, names.now(class))
 		}

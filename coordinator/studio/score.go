@@ -2,6 +2,7 @@ package studio
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"os"
 	"path/filepath"
@@ -22,6 +23,7 @@ type score struct {
 	Changed int      `json:"changed"` // test labels that were changed after it had been measured on them
 	Lacks   []string `json:"lacks"`   // classes of the test set that it does not know; their images count as wrong
 
+	images  []album.TestImage
 	answers []Answer
 }
 
@@ -55,12 +57,8 @@ func (s *Studio) score(ctx context.Context, r *Result) (*score, error) {
 		if !slices.Contains(r.Names, m.Label) && !slices.Contains(out.Lacks, m.Label) {
 			out.Lacks = append(out.Lacks, m.Label)
 		}
-		a := Answer{Path: m.Files[0].Path}
-		if g, answered := guesses[m.Sum]; answered {
-			a.Guesses = []model.Guess{{Class: names.now(g.Class), Probability: g.Probability}}
-		}
-		out.answers = append(out.answers, a)
 	}
+	out.images, out.answers = images, answersOf(images, guesses, names)
 	s.scoring.Lock()
 	defer s.scoring.Unlock()
 	classes := s.album.Listing().Classes
@@ -68,6 +66,18 @@ func (s *Studio) score(ctx context.Context, r *Result) (*score, error) {
 		return then != now && slices.Contains(classes, then) // else its class was renamed
 	})
 	return out, err
+}
+
+// answersOf pairs test images with a student's guesses.
+func answersOf(images []album.TestImage, guesses map[album.Sum]model.Guess, n names) (answers []Answer) {
+	for _, m := range images {
+		a := Answer{Path: m.Files[0].Path}
+		if g, answered := guesses[m.Sum]; answered {
+			a.Guesses = []model.Guess{{Class: n.now(g.Class), Probability: g.Probability}}
+		}
+		answers = append(answers, a)
+	}
+	return answers
 }
 
 // relabelled counts the test labels that differ from those that a student was first measured on, which it stores. The caller holds Studio.scoring.
@@ -90,7 +100,7 @@ func (p *Project) relabelled(number int, labels map[album.Sum]string, differ fun
 	return changed, writeJSON(p.training(number, testedFile), first)
 }
 
-// predictions returns a student's class for each test image. It stores them, so that each image is classified once.
+// predictions returns a student's likeliest class for each test image. It stores them, so that each image is classified once.
 func (s *Studio) predictions(ctx context.Context, number int, images []album.TestImage) (map[album.Sum]model.Guess, error) {
 	s.scoring.Lock()
 	defer s.scoring.Unlock()
@@ -100,21 +110,26 @@ func (s *Studio) predictions(ctx context.Context, number int, images []album.Tes
 	if err != nil || len(images) == 0 {
 		return guesses, err
 	}
-	folder, err := os.MkdirTemp(p.path(uploadsFolder), "test-*"+looseEnding)
+	more, err := p.guess(ctx, number, images, question{top: 1})
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(folder)
-	for _, m := range images { // links stay put while the user labels
-		f := m.Files[0]
-		if err := linkOrCopy(p.path(imagesFolder, f.Class, f.Name), filepath.Join(folder, m.Sum.String()+filepath.Ext(f.Name))); err != nil {
-			return nil, err
-		}
+	maps.Copy(guesses, more)
+	return guesses, writeJSON(p.training(number, predictionsFile), guesses)
+}
+
+// guess asks a student about some test images.
+func (p *Project) guess(ctx context.Context, number int, images []album.TestImage, q question) (guesses map[album.Sum]model.Guess, err error) {
+	links := map[string]album.Path{}
+	for _, m := range images {
+		links[linkName(m.Sum, m.Files[0].Path)] = m.Files[0].Path
 	}
-	answers, err := classify(ctx, p.training(number, runFolder, wire.StudentFolder), question{folder: folder, top: 1})
-	if err != nil {
+	if q.folder, err = p.linked(links); err != nil {
 		return nil, err
 	}
+	defer os.RemoveAll(q.folder)
+	answers, err := classify(ctx, p.training(number, runFolder, wire.StudentFolder), q)
+	guesses = map[album.Sum]model.Guess{}
 	for _, a := range answers {
 		var sum album.Sum
 		stem, _, _ := strings.Cut(filepath.Base(a.Name), ".")
@@ -123,16 +138,33 @@ func (s *Studio) predictions(ctx context.Context, number int, images []album.Tes
 		}
 		guesses[sum] = a.Guesses[0]
 	}
-	return guesses, writeJSON(p.training(number, predictionsFile), guesses)
+	return guesses, err
+}
+
+func linkName(sum album.Sum, image album.Path) string { return sum.String() + filepath.Ext(image.Name) }
+
+// linked returns a temporary folder with links to some images, under the given paths. Links stay put while the user labels.
+func (p *Project) linked(links map[string]album.Path) (string, error) {
+	folder, err := os.MkdirTemp(p.path(uploadsFolder), "test-*"+looseEnding)
+	if err != nil {
+		return "", err
+	}
+	for name, image := range links {
+		if err := linkOrCopy(p.imagePath(image), filepath.Join(folder, filepath.FromSlash(name))); err != nil {
+			return "", errors.Join(err, os.RemoveAll(folder))
+		}
+	}
+	return folder, nil
 }
 
 // tested is a result whose accuracy by class and mistakes are those of the test set, if there is one.
 type tested struct {
 	*Result
-	Test    *score            `json:"test"`
-	Found   *boxScore         `json:"found"`   // in place of Test
-	Learned bool              `json:"learned"` // it has trained on so many test images that the others cannot measure it
-	Renamed map[string]string `json:"renamed"` // its own names of the classes, with those that they have now
+	Test     *score            `json:"test"`
+	Found    *boxScore         `json:"found"`    // in place of Test
+	Operated *operated         `json:"operated"` // null: it has no recall
+	Learned  bool              `json:"learned"`  // it has trained on so many test images that the others cannot measure it
+	Renamed  map[string]string `json:"renamed"`  // its own names of the classes, with those that they have now
 }
 
 func (s *Studio) tested(ctx context.Context, number int) (t tested, err error) {
@@ -152,14 +184,22 @@ func (s *Studio) tested(ctx context.Context, number int) (t tested, err error) {
 	} else if t.Test != nil {
 		t.Classes, t.Mistakes = recalls(t.Test.answers), len(wrong(t.Test.answers))
 	}
+	if err != nil || s.project.located.Load() {
+		return t, err
+	}
+	if t.Operated, err = s.operate(ctx, t); t.Operated != nil {
+		t.Mistakes = len(wrong(t.Operated.answers))
+	}
 	return t, err
 }
 
 // beats reports whether a student is better than another on the same images. On the test set, a class that a student lacks counts against it, so a test set
-// without that class cannot speak for it.
+// without that class cannot speak for it. A student that cannot give the user's recall loses.
 func (t tested) beats(other tested) bool {
 	fair := func(lacks []string) bool { return len(subset.Without(other.Names, slices.Concat(t.Names, lacks))) == 0 }
 	switch {
+	case t.Operated.unmet() != other.Operated.unmet():
+		return other.Operated.unmet()
 	case t.Learned != other.Learned:
 		return false
 	case t.Found != nil && other.Found != nil:

@@ -3,6 +3,7 @@ package studio
 import (
 	"context"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -50,7 +51,11 @@ type Studio struct {
 	cancel    context.CancelFunc
 	unpacking []Unpacking
 
-	settling, ordering, scoring, reading, choosing sync.Mutex // held by settle, classOrder, the scores, refresh and chooseModel
+	settling, ordering, scoring, reading, choosing sync.Mutex // held by settle, classOrder, the scores, refresh and whatever writes to a finished model
+
+	operated   map[int]*operated // by training; scoring guards it
+	calibrated map[string]string // the images that a model's folder was last calibrated on; choosing guards it
+	tuned      atomic.Int64      // as in State
 
 	trying   chan struct{} // one at a time
 	thumbs   thumbnails
@@ -98,7 +103,7 @@ func New(p *Project, c Config) (*Studio, error) {
 	s := &Studio{
 		config: c, project: p, life: life, end: end, close: make(chan struct{}), arrived: make(chan struct{}, 1), trying: make(chan struct{}, 1),
 		assistant: assist.New(assist.Config{Cache: p.path(cacheFolder), Detector: c.Detector, Teacher: c.Teacher, Namer: c.Reader}),
-		detected:  map[string]task.Prediction{},
+		detected:  map[string]task.Prediction{}, operated: map[int]*operated{}, calibrated: map[string]string{},
 	}
 	s.annotations.Store(&annotations{})
 	choices, err := p.Choices()
@@ -198,7 +203,7 @@ func (s *Studio) unpackAll() {
 			s.unpacking = append(s.unpacking, Unpacking{})
 			s.mu.Unlock()
 			if e := s.project.unpack(s.life, folder, func(u Unpacking) {
-				u.LeftOut = slices.Clone(u.LeftOut)
+				u.LeftOut, u.Fates = slices.Clone(u.LeftOut), maps.Clone(u.Fates)
 				s.mu.Lock()
 				defer s.mu.Unlock()
 				s.unpacking[at] = u

@@ -52,6 +52,20 @@ func TestDigitsStay(t *testing.T) {
 	}
 }
 
+// The page offers to undo only what a request has changed.
+func TestRequestThatChangesNothingIsNoEdit(t *testing.T) {
+	s := start(t, openTest(t))
+	fill(t, s, "rose", 0, 1)
+	post(t, s, "/classes/add", naming{Name: "tulip"})
+	post(t, s, "/classes/add", naming{Name: " Rose"})
+	post(t, s, "/classes/rename", naming{Class: "rose", Name: "rose"})
+	post(t, s, "/label", []move{{album.Path{Class: "rose", Name: "0.png"}, "rose"}})
+	unzip(t, s.project, Planned{}, map[string]int{"1.png": 1})
+	if got := s.project.lastEdit(); got != (Edited{1, "added the class tulip"}) {
+		t.Errorf("the last edit is %+v", got)
+	}
+}
+
 func TestMergeNeedsConsent(t *testing.T) {
 	s := start(t, openTest(t))
 	post(t, s, "/classes/add", naming{Name: "rose"})

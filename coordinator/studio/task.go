@@ -50,6 +50,7 @@ func (p *Project) setTask(name string) error {
 	}
 
 	p.located.Store(located)
+	p.index.outdate()
 	p.history = history{} // its steps name the other task's folders
 	if err := disk.Remove(p.path(historyFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err

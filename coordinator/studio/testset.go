@@ -1,6 +1,7 @@
 package studio
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -99,7 +100,7 @@ func (d *drawing) UnmarshalJSON(data []byte) error {
 	return json.Unmarshal(data, (*fields)(d))
 }
 
-// drawTest adds a number of random images to the test set. Those that came with a label keep it, and the user's work is not taken.
+// drawTest adds a number of random images to the test set. They keep their labels, except that one given beside a guess is asked for again.
 func (s *Studio) drawTest(w http.ResponseWriter, r *http.Request) (any, error) {
 	var body drawing
 	if err := read(w, r, &body); err != nil {
@@ -108,7 +109,8 @@ func (s *Studio) drawTest(w http.ResponseWriter, r *http.Request) (any, error) {
 	if _, err := s.album.Identify(r.Context(), s.album.Listing().Files); err != nil {
 		return nil, err
 	}
-	if err := s.refresh(); err != nil {
+	record, err := assisted.Read(s.project.Folder)
+	if err = cmp.Or(err, s.refresh(), s.settle()); err != nil {
 		return nil, err
 	}
 	a, drafts := s.annotations.Load(), map[album.Sum]bool{}
@@ -121,7 +123,7 @@ func (s *Studio) drawTest(w http.ResponseWriter, r *http.Request) (any, error) {
 	if len(sums) == 0 {
 		return nil, refuse("there are too few images to spare any for the test set; click Add images")
 	}
-	labelled := slices.DeleteFunc(slices.Clone(sums), func(sum album.Sum) bool { return !s.hasLabel(sum) })
+	labelled := slices.DeleteFunc(slices.Clone(sums), func(sum album.Sum) bool { return !s.hasLabel(sum) || record.Has(sum.String()) })
 	return len(sums), s.project.edit("drew "+plural.Count(len(sums), "test image"), func(e *edit) error {
 		return errors.Join(s.project.markTest(e, sums, false), s.project.markTest(e, labelled, true))
 	})

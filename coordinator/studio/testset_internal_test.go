@@ -80,19 +80,6 @@ func TestDraw(t *testing.T) {
 	if got := s.album.Status().Test; got.Labelled != first["rose"] || got.Waiting != first[album.Unsorted] || got.More != 3 {
 		t.Errorf("%+v", got)
 	}
-
-	post(t, s, "/undo", nil)
-	sums, _ := s.album.Identify(t.Context(), s.album.Listing().Files)
-	record := assisted.Record{}
-	for _, sum := range sums {
-		record[sum.String()] = assisted.Accepted
-	}
-	if err := record.Add(s.project.Folder); err != nil {
-		t.Fatal(err)
-	}
-	if got := draw(t, s, 30); got[album.Unsorted] != 30 {
-		t.Errorf("labels that were given beside a guess are taken: %v", got)
-	}
 }
 
 // Of 36 images, 3 came with the only cats, 20 are accepted, and 3 have a draft. That leaves ten for the test set.

@@ -254,6 +254,9 @@ func (s *Studio) execute(ctx context.Context, number int, stop <-chan struct{}) 
 	if err != nil || s.closing() {
 		return err
 	}
+	if err := s.carry(ctx, number, w); err != nil {
+		return err
+	}
 	return s.evaluate(ctx, number, w)
 }
 

@@ -26,14 +26,14 @@ import (
 
 // Unpacking is an archive whose images are taken out.
 type Unpacking struct {
-	Name    string    `json:"name"`
-	Done    int       `json:"done"`     // images
-	Total   int       `json:"total"`    // 0: not known yet
-	Added   int       `json:"added"`    // that were not here before
-	LeftOut []LeftOut `json:"left_out"` // with at most mostListed reasons
-	Notes   []string  `json:"notes"`
-	Error   string    `json:"error"` // why it could not be read
-	Over    bool      `json:"over"`
+	Name    string       `json:"name"`
+	Done    int          `json:"done"`     // images
+	Total   int          `json:"total"`    // 0: not known yet
+	Fates   map[Fate]int `json:"fates"`    // of the images
+	LeftOut []LeftOut    `json:"left_out"` // with at most mostListed reasons
+	Notes   []string     `json:"notes"`
+	Error   string       `json:"error"` // why it could not be read
+	Over    bool         `json:"over"`
 }
 
 // LeftOut is an image that was not taken.
@@ -102,7 +102,7 @@ func (p *Project) unpack(ctx context.Context, folder string, report func(Unpacki
 	if err := readJSON(filepath.Join(folder, aboutFile), &u); err != nil {
 		return err
 	}
-	now := Unpacking{Name: u.Name, LeftOut: []LeftOut{}, Notes: []string{}}
+	now := Unpacking{Name: u.Name, Fates: map[Fate]int{}, LeftOut: []LeftOut{}, Notes: []string{}}
 	report(now)
 	err := p.takeOut(ctx, filepath.Join(folder, archiveName(u)), u, &now, report)
 	if ctx.Err() != nil {
@@ -127,7 +127,9 @@ func (p *Project) takeOut(ctx context.Context, archive string, u Upload, now *Un
 	}
 	parts, err := intake.OpenParts(ctx, archive, options)
 	if errors.Is(err, source.ErrNotClasses) && u.Unsorted { // the page has no flag to say what they are
-		now.Notes = append(now.Notes, "its folders do not look like classes, so its images are unsorted")
+		if u.Fallback == "" {
+			now.Notes = append(now.Notes, "its folders do not look like classes, so its images are unsorted")
+		}
 		parts, err = intake.OpenParts(ctx, archive, source.Options{Labels: source.None})
 	}
 	if other, ok := errors.AsType[*target.OtherError](err); ok && other.Task != taskBoxes {
@@ -148,7 +150,11 @@ func (p *Project) takeOut(ctx context.Context, archive string, u Upload, now *Un
 	case p.located.Load() && len(parts[0].Classes) > 0:
 		now.Notes = append(now.Notes, "its classes say nothing about where things are, so its images are not annotated")
 	}
-	if u.Class == "" && u.Unsorted && !p.located.Load() && oneFolder(parts, u.Name) {
+	if u.Fallback != "" && !p.ownClasses(parts, u.Name) {
+		u.Class = u.Fallback
+	} else if u.Fallback != "" {
+		now.Notes = append(now.Notes, "its images come with classes of their own, which they keep")
+	} else if u.Class == "" && u.Unsorted && !p.located.Load() && oneFolder(parts, u.Name) {
 		u.Class = album.Unsorted
 		now.Notes = append(now.Notes, "it has only one folder, so its images are unsorted; if they all show one thing, drop it on that class")
 	}
@@ -156,6 +162,12 @@ func (p *Project) takeOut(ctx context.Context, archive string, u Upload, now *Un
 		err = p.takePart(ctx, parts[i], filepath.Dir(archive), u, now, report)
 	}
 	return err
+}
+
+// ownClasses reports whether an archive's images say what they are. A single folder does so only if the project has that class.
+func (p *Project) ownClasses(parts dataset.Parts, archive string) bool {
+	classes := parts[0].Classes
+	return len(classes) > 0 && (!oneFolder(parts, archive) || isFolder(p.path(imagesFolder, fileName(classes[0]))))
 }
 
 // oneFolder reports whether the only class of an archive's images is the name of a folder, which may as well be that of a holiday or a camera.
@@ -194,12 +206,12 @@ func (p *Project) takePart(ctx context.Context, s *dataset.Source, folder string
 		default: // it has no folders: its own name says what the images show
 			class, _, _ = strings.Cut(u.Name, ".")
 		}
-		name, sum, added, err := p.add(ctx, class, m)
-		if added {
-			now.Added++
+		here, sum, err := p.add(ctx, class, m)
+		if err == nil {
+			now.Fates[here.Fate]++
 		}
 		if err == nil && m.Target != "" && p.located.Load() {
-			if err = p.takeBoxes(s, m, p.path(imagesFolder, boxedFolder, name)); err == nil && s.Split == splitname.Test {
+			if err = p.takeBoxes(s, m, p.imagePath(here.Path)); err == nil && s.Split == splitname.Test {
 				test = append(test, sum)
 			}
 		}
@@ -219,32 +231,33 @@ func (p *Project) takePart(ctx context.Context, s *dataset.Source, folder string
 	return p.upload(func(e *edit) error { return p.markTest(e, test, true) })
 }
 
-// add puts an image of an archive into its class, and returns its name there.
-func (p *Project) add(ctx context.Context, class string, m dataset.Image) (name string, sum album.Sum, added bool, err error) {
+// add puts an image of an archive into its class.
+func (p *Project) add(ctx context.Context, class string, m dataset.Image) (here Arrival, sum album.Sum, err error) {
 	if class, err = className(class); err != nil {
-		return "", 0, false, rejection{err}
+		return here, 0, rejection{err}
 	}
 	data, err := m.Read(ctx)
 	if err != nil {
-		return "", 0, false, err
+		return here, 0, err
 	}
 	if err := legible(data); err != nil {
-		return "", 0, false, rejection{err}
+		return here, 0, rejection{err}
 	}
 	mark, err := markOf(bytes.NewReader(data), int64(len(data)))
 	if err != nil {
-		return "", 0, false, err
+		return here, 0, err
 	}
 	file, err := disk.Temporary(p.path(uploadsFolder, "image-"), 0o644, false, disk.Bytes(data)) // to flush each of thousands takes minutes
 	if err != nil {
-		return "", 0, false, err
+		return here, 0, err
 	}
-	if name = m.Name; p.located.Load() { // its folders are those of a format, such as images/train
+	name, sum := m.Name, album.SumOf(data)
+	if p.located.Load() { // its folders are those of a format, such as images/train
 		name = path.Base(name)
 	}
-	name, known, err := p.keep(file, Upload{Class: class, Name: imageName(name), Size: int64(len(data)), Mark: mark})
+	here, err = p.keep(file, Upload{Class: class, Name: imageName(name), Size: int64(len(data)), Mark: mark}, sum)
 	if err != nil {
-		return "", 0, false, fmt.Errorf("%s: %w", m.Origin, err)
+		return here, 0, fmt.Errorf("%s: %w", m.Origin, err)
 	}
-	return name, album.SumOf(data), !known, nil
+	return here, sum, nil
 }

@@ -17,7 +17,7 @@ func (s *Studio) makeJob(ctx context.Context, c plan.Config, w *request) (*plan.
 	}
 	short := c
 	update, byNames := s.project.updateOf(w.From)
-	short.Update = update
+	short.Update, short.HoldOut = update, 0 // It keeps the old held-out images.
 	located := s.project.located.Load()
 	if located && c.Teacher != plan.None { // the old teacher stays, whichever the page shows now
 		short.Teacher = ""

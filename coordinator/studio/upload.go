@@ -2,6 +2,7 @@ package studio
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -11,8 +12,8 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"regexp"
+	"slices"
 
 	"pupil/augment"
 	"pupil/augment/filetype"
@@ -39,10 +40,29 @@ type Upload struct {
 
 // Arrival is how much of an upload is here.
 type Arrival struct {
-	Have  int64  `json:"have"`            // bytes; what follows is to be sent
-	Done  bool   `json:"done"`            // nothing is to be sent
-	Known bool   `json:"known,omitempty"` // it was here before
-	Name  string `json:"name,omitempty"`  // that an image has got
+	Have       int64      `json:"have"`           // bytes; what follows is to be sent
+	Done       bool       `json:"done"`           // nothing is to be sent
+	Fate       Fate       `json:"fate,omitempty"` // of an image
+	album.Path `json:"-"` // where that is now
+}
+
+// Fate is what has become of an uploaded image. None is stored twice.
+type Fate string
+
+// The fates of an image.
+const (
+	fateAdded    Fate = "added"
+	fateKnown    Fate = "known"    // it was here before
+	fateLabelled Fate = "labelled" // it was unsorted, and has got the upload's class
+	fateDisputed Fate = "disputed" // it has another class, which it keeps
+)
+
+// known returns the arrival of an image that is here already, and stays where it is.
+func (u Upload) known(at album.Path, located bool) Arrival {
+	if located || at.Class == u.Class || album.IsUnsorted(u.Class) {
+		return Arrival{u.Size, true, fateKnown, at}
+	}
+	return Arrival{u.Size, true, fateDisputed, at}
 }
 
 // ErrNotTaken is about one file that cannot be taken, whatever is done. Test for it with errors.Is.
@@ -70,11 +90,12 @@ func (u Upload) check() error {
 	case !validMark.MatchString(u.Mark), u.Name == "", u.Name != imageName(u.Name), filetype.Leftover(u.Name):
 		return refuse("its description is damaged")
 	}
-	if u.Class == "" && u.Archive {
+	class := cmp.Or(u.Class, u.Fallback)
+	if class == "" && u.Archive {
 		return nil
 	}
-	if name, err := className(u.Class); err != nil || name != u.Class {
-		return refuse("%q is not a valid class name", u.Class)
+	if name, err := className(class); err != nil || name != class || u.Fallback != "" && !u.Archive {
+		return refuse("%q is not a valid class name", class)
 	}
 	return nil
 }
@@ -96,9 +117,9 @@ func (p *Project) Arrived(u Upload) (Arrival, error) {
 			return Arrival{Have: u.Size, Done: true}, nil
 		}
 	} else {
-		_, name, there, err := p.place(u)
+		at, there, err := p.place(u)
 		if there || err != nil {
-			return Arrival{Have: u.Size, Done: true, Known: true, Name: name}, err
+			return u.known(at, p.located.Load()), err
 		}
 	}
 	info, err := os.Stat(p.part(u))
@@ -178,35 +199,33 @@ func (p *Project) settle(u Upload, part string) (Arrival, error) {
 	if u.Archive { // its images are taken out by unpack
 		return Arrival{Have: u.Size, Done: true}, p.collect(u, part)
 	}
-	here := Arrival{Have: u.Size, Done: true}
-	u, err := u.convert(part)
+	u, sum, err := u.convert(part)
 	if err != nil {
 		return Arrival{}, errors.Join(refuse("%w", err), disk.Remove(part))
 	}
-	here.Name, here.Known, err = p.keep(part, u)
-	return here, err
+	return p.keep(part, u, sum)
 }
 
 // convert refuses a file that is not an image, makes a JPEG or PNG of a HEIC or AVIF image in its file, and returns what is there then.
-func (u Upload) convert(file string) (Upload, error) {
+func (u Upload) convert(file string) (Upload, album.Sum, error) {
 	data, err := imagefile.ReadFile(file, imagefile.Packed)
 	if err != nil {
-		return u, err
+		return u, 0, err
 	}
 	if !filetype.Phone(data) {
-		return u, legible(data)
+		return u, album.SumOf(data), legible(data)
 	}
 	if data, err = heif.Convert(context.Background(), data); err != nil {
-		return u, err
+		return u, 0, err
 	}
 	if err := legible(data); err != nil {
-		return u, err
+		return u, 0, err
 	}
 	u.Name, u.Size = u.Name+heif.Ending(data), int64(len(data))
 	if u.Mark, err = markOf(bytes.NewReader(data), u.Size); err != nil {
-		return u, err
+		return u, 0, err
 	}
-	return u, disk.Write(file, 0o644, disk.Bytes(data))
+	return u, album.SumOf(data), disk.Write(file, 0o644, disk.Bytes(data))
 }
 
 // legible says what is wrong with a file that shall be an image. It decodes all of it, as small as can be, so that a file that is cut off is
@@ -222,41 +241,70 @@ func legible(data []byte) error {
 	return err
 }
 
-// place finds the folder and the name of an uploaded image. It is there already if the user has moved it to some class since.
-func (p *Project) place(u Upload) (folder, name string, there bool, err error) {
-	folder, taken := p.path(imagesFolder, u.Class), func(string) bool { return false }
-	if p.located.Load() {
-		folder, taken = p.path(imagesFolder, boxedFolder), labelTaken
+// place finds where an uploaded image goes. It is there already if its name has the same content, also in a class that the user has moved it to since.
+func (p *Project) place(u Upload) (at album.Path, there bool, err error) {
+	taken := func(string) bool { return false }
+	if at.Class = u.Class; p.located.Load() {
+		at.Class, taken = boxedFolder, labelTaken
 	}
-	if name, there, err = place(folder, u.Name, u.Size, u.Mark, taken); there || err != nil || p.located.Load() {
-		return folder, name, there, err
+	if at.Name, there, err = place(p.path(imagesFolder, at.Class), u.Name, u.Size, u.Mark, taken); there || err != nil || p.located.Load() {
+		return at, there, err
 	}
 	entries, err := os.ReadDir(p.path(imagesFolder))
 	for _, e := range entries {
-		if other := p.path(imagesFolder, e.Name()); !album.IsUnsorted(e.Name()) && other != folder { // an unsorted image is to get the label
-			if moved, there, _ := place(other, u.Name, u.Size, u.Mark, taken); there { // what is no folder has no images
-				return other, moved, true, nil
+		if !album.IsUnsorted(e.Name()) && e.Name() != at.Class { // An unsorted image is to get the label.
+			if moved, there, _ := place(p.path(imagesFolder, e.Name()), u.Name, u.Size, u.Mark, taken); there { // What is no folder has no images.
+				return album.Path{Class: e.Name(), Name: moved}, true, nil
 			}
 		}
 	}
-	return folder, name, false, err
+	return at, false, err
 }
 
-// keep moves a file into the folder of its class.
-func (p *Project) keep(file string, u Upload) (name string, known bool, err error) {
+// keep moves a file into the folder of its class, unless the project has that image. An unsorted one then gets the class.
+func (p *Project) keep(file string, u Upload, sum album.Sum) (Arrival, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	folder, name, known, err := p.place(u)
+	at, there, err := p.place(u)
 	if err != nil {
-		return "", false, err
+		return Arrival{}, err
 	}
-	if known {
-		return name, true, disk.Remove(file)
-	}
-	return name, false, p.upload(func(e *edit) error {
-		if err := e.makeFolder(folder); err != nil {
-			return err
+	copies, located := []album.Path{at}, p.located.Load()
+	if !there {
+		if copies, err = p.copiesOf(sum, u.Size); err != nil {
+			return Arrival{}, err
 		}
-		return e.add(file, filepath.Join(folder, name))
+	}
+	switch labelled := slices.IndexFunc(copies, func(c album.Path) bool { return !album.IsUnsorted(c.Class) }); {
+	case len(copies) == 0:
+		p.index.add(at, sum)
+		return Arrival{u.Size, true, fateAdded, at}, p.upload(func(e *edit) error {
+			if err := e.makeFolder(p.path(imagesFolder, at.Class)); err != nil {
+				return err
+			}
+			return e.add(file, p.imagePath(at))
+		})
+	case labelled >= 0 || located || album.IsUnsorted(u.Class):
+		return u.known(copies[max(0, labelled)], located), disk.Remove(file)
+	}
+	err = p.upload(func(e *edit) (err error) {
+		at.Name, err = p.giveClass(e, copies, sum, u.Class)
+		return err
 	})
+	return Arrival{u.Size, true, fateLabelled, at}, errors.Join(err, disk.Remove(file))
+}
+
+// giveClass labels the copies of an unsorted image, and returns the name of one. A test image then waits no longer, since the label has come without a guess.
+func (p *Project) giveClass(e *edit, copies []album.Path, sum album.Sum, class string) (name string, err error) {
+	for _, c := range copies {
+		if name, err = p.moveOne(e, move{c, class}); err != nil {
+			return "", err
+		}
+		p.index.add(album.Path{Class: class, Name: name}, sum)
+	}
+	test, err := p.testSet()
+	if err != nil || !test.Has(sum) {
+		return name, err
+	}
+	return name, p.markTest(e, []album.Sum{sum}, true)
 }

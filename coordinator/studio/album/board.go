@@ -60,6 +60,7 @@ type Tile struct {
 	New        bool    `json:"new,omitempty"`
 	Test       Sum     `json:"test,omitempty"`    // 0: it is not in the test set
 	Waiting    bool    `json:"waiting,omitempty"` // a test image whose folder is not to be shown
+	Guessed    bool    `json:"guessed,omitempty"` // a test image that was once labelled beside a guess
 
 	rank float32 // the highest comes first
 }

@@ -38,6 +38,7 @@ type Path struct {
 // File is an image in the folder.
 type File struct {
 	Path
+	Size  int64
 	stamp uint64 // changes with the content, and not with the class
 	label int    // index of Listing.Classes; -1: unsorted
 }
@@ -68,7 +69,7 @@ func List(folder string) (*Listing, error) {
 		}
 		err := Walk(filepath.Join(folder, class), func(name string, info fs.FileInfo) {
 			path := Path{class, name}
-			l.Files = append(l.Files, File{path, stampOf(path, info), label})
+			l.Files = append(l.Files, File{path, info.Size(), stampOf(path, info), label})
 		})
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err

@@ -1,14 +1,11 @@
 package album
 
 import (
-	"cmp"
 	"fmt"
 	"hash/fnv"
 	"maps"
 	"slices"
 
-	"pupil/coordinator/studio/sorter"
-	"pupil/internal/base/random"
 	"pupil/internal/learn/confidence"
 )
 
@@ -67,14 +64,9 @@ type TestStatus struct {
 	Waiting  int    `json:"waiting"`
 	More     int    `json:"more"`    // images that the next draw may take
 	Due      int    `json:"due"`     // images to draw so that the new ones have their share
+	Guessed  bool   `json:"guessed"` // some labels were given beside a guess, and the next draw may ask for them again
 	Teacher  *Score `json:"teacher"` // nil: not known yet
 }
-
-// lot is an image's place in a random order. The test set is the start of that order, so a later draw first catches up with the images that were added,
-// and drawing again after an undo cannot pick easier ones.
-func lot(sum Sum) uint64 { return random.New(random.PurposeReview, uint64(sum)).Uint64() }
-
-func byLot(a, b Sum) int { return cmp.Compare(lot(a), lot(b)) }
 
 // Pool returns the listing without the test set.
 func (a *Album) Pool() *Listing {
@@ -89,67 +81,6 @@ func (a *Album) pool() *Listing {
 		return a.listing
 	}
 	return a.listing.Without(func(f File) bool { return a.settings.Test.Has(a.sumOf(f)) })
-}
-
-// Reserve says which of the labelled images must stay in training. The function must not call the album.
-func (a *Album) Reserve(reserved func(Sum) bool) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.reserved = reserved
-}
-
-// spare reports whether the test set may take an image. left has the number of each class's labels, and loses the one that is taken.
-func (v view) spare(sum Sum, label int, left []int) bool {
-	if label < 0 {
-		return true
-	}
-	if left[label] <= sorter.FewLabels || v.reserved != nil && v.reserved(sum) {
-		return false
-	}
-	left[label]--
-	return true
-}
-
-// room is the size of the next draw. The test set takes at most a third of the images, and is not begun if it cannot give a score.
-func (v view) room(drawn int) (n int) {
-	pool, most := v.pool(), min(TestBatch, len(v.listing.Files)/3-drawn)
-	left, _ := pool.Counts()
-	for _, f := range pool.Files {
-		if n < most && v.spare(v.sumOf(f), f.label, left) {
-			n++
-		}
-	}
-	if drawn+n < LeastTest {
-		return 0
-	}
-	return n
-}
-
-// Draw chooses up to n more test images among those that are identified, with some exceptions. It takes labelled ones too, because those left unsorted are
-// the harder ones, but leaves the reserved ones, and a few labels of each class.
-func (a *Album) Draw(n int, except map[Sum]bool) (drawn []Sum) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	v, pool, labels := a.view(), a.pool(), map[Sum]int{}
-	images := v.testImages()
-	onlyNew := n <= v.due(images) // which no student has seen
-	for _, f := range pool.Files {
-		sum := a.sumOf(f)
-		if _, twice := labels[sum]; sum != 0 && (!twice || f.label >= 0) && (!onlyNew || v.isNew(f)) {
-			labels[sum] = f.label
-		}
-	}
-	n = min(n, v.room(len(images)))
-	left, _ := pool.Counts()
-	for _, sum := range slices.SortedFunc(maps.Keys(labels), byLot) {
-		if len(drawn) >= n {
-			break
-		}
-		if !except[sum] && v.spare(sum, labels[sum], left) {
-			drawn = append(drawn, sum)
-		}
-	}
-	return drawn
 }
 
 // TestImages returns those that are in the folder, in random order.
@@ -189,32 +120,13 @@ func (v view) testStatus() (s TestStatus) {
 		}
 	}
 	s.Key, s.Waiting, s.More = fmt.Sprint(key.Sum64()), len(images)-s.Labelled, v.room(len(images))
-	s.Due = min(s.More, v.due(images))
+	due, _ := v.due(images)
+	s.Due = min(s.More, due)
+	s.Guessed = slices.ContainsFunc(v.listing.Files, func(f File) bool { return (s.Due == 0 || v.isNew(f)) && v.guessed(f) })
 	if !slices.ContainsFunc(images, func(m TestImage) bool { return m.Label != "" && v.sorted.answers[m.Sum] == "" }) {
 		s.Teacher = ScoreOf(images, func(sum Sum) string { return v.sorted.answers[sum] })
 	}
 	return s
-}
-
-// due counts the new images that would have been drawn had they been here, up to one batch.
-func (v view) due(images []TestImage) int {
-	if len(images) == 0 {
-		return 0
-	}
-	last, most, missed := lot(images[len(images)-1].Sum), TestBatch, map[Sum]bool{}
-	for _, m := range images {
-		if v.isNew(m.Files[0]) {
-			most--
-		}
-	}
-	pool := v.pool()
-	counts, _ := pool.Counts()
-	for _, f := range pool.Files {
-		if v.isNew(f) && lot(v.sumOf(f)) < last && v.spare(v.sumOf(f), f.label, counts) {
-			missed[v.sumOf(f)] = true
-		}
-	}
-	return max(0, min(most, len(missed)))
 }
 
 // test shows the waiting images in random order, so that not even their place gives a class away.
@@ -223,7 +135,7 @@ func (v view) test() []Section {
 	for i, m := range v.testImages() {
 		t := v.tile(m.Files[0])
 		t.Guess, t.Confidence, t.Test, t.Waiting, t.rank = "", 0, m.Sum, m.Label == "", -float32(i)
-		if disputed(m.Files) {
+		if t.Guessed = v.guessed(m.Files[0]); disputed(m.Files) {
 			t.Note = "its copies have different labels"
 		}
 		if t.Waiting {

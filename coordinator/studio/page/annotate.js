@@ -220,10 +220,10 @@ async function reopen(p) {
   await refresh();
 }
 
-// undo takes back a change of a draft in sight, or else the project's last edit, whose images it then shows.
+// undo takes back a change of a draft in sight, or else the project's last edit, whose images it then shows. own is as in revert.
 export async function undo(again, own = "") {
   const [from, to] = again ? [later, earlier] : [earlier, later], most = 200;
-  if (from.length) {
+  if (from.length && !own) {
     const [p, draft] = from.pop();
     to.push([p, draftOf(p)]);
     keepDraft(p, draft);
@@ -280,7 +280,7 @@ export const keys = [
 export function press(key, event) {
   const step = { ArrowLeft: -1, ArrowUp: -1, ArrowRight: 1, ArrowDown: 1 }[key], work = keys.find(([name]) => name === key)?.[2];
   if (!list.length || editor.gesture || step && event.target === get("sure")) return false;
-  if (step) return editor.nudge(key, event.shiftKey) || Boolean(waiting > 1 || turn(step));
+  if (step) return editor.nudge(key, event.shiftKey) || Boolean(event.repeat && waiting > 1 || turn(step));
   if (/^\d$/.test(key) && classOf(key)) choose(classOf(key));
   else if (work && !event.repeat) work();
   else if (typesName(event) && !state.order.length) get("word").focus(); // the letter then lands in that field
@@ -352,6 +352,7 @@ function drawBar() {
   get("threshold").hidden = !state.boxes.guesses.source || query.show === "test";
   get("sure").disabled = (image ? [image] : review.images).every((p) => p.done || p.test || draftOf(p));
   say(get("sure-value"), `${get("sure").value}%`);
+  get("accept").toggleAttribute("data-many", !image);
   if (image) drawImageBar(chosen); else drawPageBar();
 }
 

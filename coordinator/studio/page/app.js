@@ -55,10 +55,16 @@ get("add").addEventListener("click", async () => {
   if (kind) get(`choose-${kind}`).click();
 });
 droppable(get("label"), addHere);
-// The second click of a double click would act on images that the first has only just brought into sight. Buttons that step through something may repeat.
+// The second click of a double click would act on images that the first has only just brought into sight. The system joins clicks up to half a second apart,
+// and a person who labels image after image clicks that fast on purpose. So only buttons that act on many images go by the system, and those that step
+// through something may always repeat.
 const repeatable = "#undo, #redo, #viewer-back, #viewer-next, #viewer-undo, #draw-back, #draw-next, #zoom-in, #zoom-out";
+const doubleClick = 300; // milliseconds
+let clicked = 0;
 addEventListener("click", (event) => {
-  if (event.detail < 2 || !(event.target instanceof Element) || !event.target.closest(`button:not(${repeatable})`)) return;
+  const pressed = event.target instanceof Element && event.target.closest(`button:not(${repeatable})`), quick = event.timeStamp - clicked < doubleClick;
+  if (event.detail) clicked = event.timeStamp;
+  if (event.detail < 2 || !pressed || !quick && !pressed.hasAttribute("data-many")) return;
   event.preventDefault();
   event.stopPropagation();
 }, { capture: true });

@@ -129,24 +129,35 @@ watch((s) => {
   drawBar();
 });
 
-// change makes an edit that can be undone, and shows what follows from it.
-export async function change(path, body) {
+/** @type {Promise<any>} */
+let edits = Promise.resolve();
+let queued = 0;
+
+// inOrder runs an edit after the earlier ones, so that it goes by the state that they have left. The board follows after the last one.
+async function inOrder(edit) {
   asked++; // a board that is on its way is out of date
+  queued++;
   loaded.pending = get("grid").ariaBusy = true;
-  const answer = await act(path, body);
-  const title = state.undo;
-  if (answer !== undefined && title && !["/undo", "/redo"].includes(path)) toast(capital(title), { undo: () => undo(false, title) });
-  await load();
+  const answer = await (edits = edits.then(edit));
+  if (!--queued) await load();
   return answer;
 }
 
+// change makes an edit that can be undone, and shows what follows from it. For a request that changes nothing, it shows what same() makes of the answer.
+export const change = (path, body, same = (_answer) => "Nothing has changed.") => inOrder(async () => {
+  const before = state.edited.count, answer = await act(path, body), { count: after, title } = state.edited;
+  if (answer === undefined) return undefined;
+  if (after === before) toast(same(answer)); else toast(capital(title), { undo: () => undo(false, title) });
+  return answer;
+});
+
 // revert undoes or redoes an edit of the project, and says so with some of its images. It returns them all. own is the title that the edit must have.
-export async function revert(again, own = "") {
-  const title = own || (again ? state.redo : state.undo), changed = title && await change(again ? "/redo" : "/undo", { title: own });
+export const revert = (again, own = "") => inOrder(async () => {
+  const title = own || (again ? state.redo : state.undo), changed = title && await act(again ? "/redo" : "/undo", { title: own });
   if (!changed) return [];
   toast(`${again ? "Redone" : "Undone"}: ${title}`, { images: changed.slice(0, 3).map((p) => thumb(p, p.name)) });
   return changed;
-}
+});
 
 export async function undo(again, own = "") {
   showView("label");
@@ -200,20 +211,21 @@ async function keepLabels(images) {
 }
 
 function heading(section, shown) {
-  const small = { className: "small" }, parts = [make("b", { text: section.title }), make("span", { className: "quiet", text: whole(section.pictures.length) })];
+  const small = { className: "small" }, many = { ...small, "data-many": true };
+  const parts = [make("b", { text: section.title }), make("span", { className: "quiet", text: whole(section.pictures.length) })];
   if (query.show === "duplicates") {
     const keep = (text, p) => button(text, () => actions.remove(shown.filter((other) => other !== p)), small);
     const rivals = shown.filter((p) => !isUnsorted(p.class) && p === shown.find((other) => other.class === p.class));
     parts.push(...agree(section) ? [keep("Keep the first", shown[0])] : rivals.map((p) => keep(`Keep as ${p.class}`, p)), button("Keep all", () => actions.keep(shown), small));
     if (!agree(section)) parts.push(make("span", { className: "caveat wide", text: "Their labels differ." }));
   } else if (shown[0].waiting && query.show === "test") {
-    const sorted = shown.filter((p) => !isUnsorted(p.class) && !p.note);
+    const sorted = shown.filter((p) => !isUnsorted(p.class) && !p.note && !p.guessed);
     if (sorted.length) parts.push(button(`Keep ${count(sorted.length, "earlier label")}`, () => keepLabels(sorted), small));
   } else if (byGuess() && section.class) {
-    parts.push(button(`✓ Accept ${whole(shown.length)}`, () => actions.accept(shown), small));
+    parts.push(button(`✓ Accept ${whole(shown.length)}`, () => actions.accept(shown), many));
   } else if (section.key.startsWith("group")) {
     const all = section.pictures.length, folded = shown.length < all, name = (images) => { grid.clear(); actions.name(images); };
-    if (section.class) parts.push(button(`✓ ${folded ? `These ${shown.length}: ` : ""}${section.class}`, () => label(shown.map((p) => ({ ...p, guess: section.class })), () => section.class), small));
+    if (section.class) parts.push(button(`✓ ${folded ? `These ${shown.length}: ` : ""}${section.class}`, () => label(shown.map((p) => ({ ...p, guess: section.class })), () => section.class), many));
     parts.push(button(`Label all ${whole(all)} …`, () => { if (folded) actions.fold(section); name(section.pictures); }, { ...small, "data-label": folded ? "all" : "shown" }));
     if (folded) parts.push(button(`Only these ${shown.length} …`, () => name(shown), { className: "small wide", "data-label": "shown" }));
     if (query.show === "novel") parts.push(button(dismissible.novel, () => actions.keep(section.pictures), small));
@@ -281,7 +293,7 @@ function drawBar() {
     labelled && button("Unlabel", actions.unlabel, { key: "Alt+U" }),
     chosen && button("Remove", () => actions.remove(), { title: "Move to the folder “removed” (Delete)" }),
     !chosen && spare && button(`Remove ${count(spare, "copy", "copies")}`, () => actions.remove(copies()), { title: "Keeps the first of each set whose labels agree" }),
-    guesses && button(`Accept ${count(guesses, "guess", "guesses")}`, () => actions.accept(), { className: "main", key: "Alt+A", "data-key": "accept" }),
+    guesses && button(`Accept ${count(guesses, "guess", "guesses")}`, () => actions.accept(), { className: "main", key: "Alt+A", "data-key": "accept", "data-many": true }),
     chosen && button("×", () => grid.clear(), { className: "plain icon", "aria-label": "Clear the selection" }),
   ].filter(Boolean));
 }

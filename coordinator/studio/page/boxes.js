@@ -79,7 +79,7 @@ function figure(r) {
   if (!s?.images) return { figure: "–", basis: "Annotate a test set to measure it." };
   const shown = { figure: percent(s.value), basis: `On ${count(s.images, r.found ? "test image" : "held-out image")}.` };
   if (s === r.agreement) return { ...shown, caveat: "This is its agreement with the teacher, whose mistakes it shares. A test set shows how right it is." };
-  if (!r.found && r.unlabelled) return { ...shown, caveat: chosenImages };
+  if (!r.found && (r.unlabelled || r.assisted)) return { ...shown, caveat: chosenImages };
   return { ...shown, range: `Likely ${Math.round(100 * Math.max(0, s.value - s.margin))}–${percent(Math.min(1, s.value + s.margin))} on images like yours.` };
 }
 

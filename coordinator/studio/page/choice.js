@@ -53,7 +53,7 @@ async function use(number, model) {
   await act(`/students/${number}/best`, model).finally(forgetStudents);
 }
 
-export function drawChoice({ number, choice }) {
+export function drawChoice({ number, choice, operated }) {
   get("choice").hidden = !choice;
   if (!choice) return;
   const measure = measureOf(choice.models.at(-1)), scored = choice.models.filter((m) => scoreOf(m) !== undefined && measureOf(m) === measure);
@@ -64,6 +64,6 @@ export function drawChoice({ number, choice }) {
       ...[scored.includes(m) ? percent(scoreOf(m)) : "–", amount(m.megabytes), amount(m.milliseconds)].map((text) => make("td", { className: "n", text })),
       make("td", {}, m.model === choice.chosen ? make("span", { className: "in-use", text: "In use" }) : button("Use", () => use(number, m.model), { className: "small" })));
   }));
-  const basis = choice.images ? `On ${count(choice.images, "held-out image")}; the times are for one core. ` : "";
+  const basis = choice.images ? `On ${count(choice.images, "held-out image")}${operated ? ", without the recall" : ""}; the times are for one core. ` : "";
   say(get("choice-note"), `${basis}The ${nameOf(choice.chosen)} is in ${choice.folder}, for pupil predict and pupil serve. The exports on this page are always the student.`);
 }

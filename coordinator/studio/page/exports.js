@@ -39,9 +39,11 @@ async function save({ currentTarget: pressed }) {
   pressed.disabled = false;
 }
 
+const wanted = () => JSON.stringify([student.number, student.names, student.operated?.version, place, file]);
+
 // describe has the export made, for its size and its code.
 async function describe() {
-  const mine = described = JSON.stringify([student.number, student.names, place, file]), p = places[place];
+  const mine = described = wanted(), p = places[place];
   say(get("export-size"), "Making the file …");
   fill(get("export-code"), []);
   const f = await ask(`/students/${student.number}/about/${file}`).catch((error) => ({ error: error.message }));
@@ -63,8 +65,8 @@ function choose(where, id = Object.keys(places[where].files)[0]) {
 
 function draw() {
   if (!student?.exports) return;
-  const files = Object.entries(places[place].files).filter(([id]) => offered(id)), { figure, basis, caveat = "" } = ofStudent(student);
-  say(get("export-basis"), figure === "–" ? "" : `Student ${student.number} has ${figure} ${part()?.metric ?? "accuracy"}. ${basis} ${caveat}`);
+  const files = Object.entries(places[place].files).filter(([id]) => offered(id)), { figure, basis, cost = "", caveat = "" } = ofStudent(student);
+  say(get("export-basis"), figure === "–" ? cost : `Student ${student.number} has ${figure} ${part()?.metric ?? "accuracy"}. ${basis} ${cost} ${caveat}`);
   redraw(get("places"), [place, state.task], () => Object.entries(places).filter(([id]) => offered(id)).map(([id, p]) => {
     const b = button("", () => choose(id), { "aria-pressed": id === place, "data-key": id });
     b.append(make("b", { text: p.name }), make("small", { text: p.language }));
@@ -73,7 +75,7 @@ function draw() {
   get("export-files").hidden = files.length < 2;
   redraw(get("export-files"), [files, file], () => files.map(([id, text]) => button(text, () => choose(place, id), { "aria-pressed": id === file, "data-key": id })));
   say(get("export-save"), `Save for ${places[place].name}`);
-  if (!get("use").hidden && described !== JSON.stringify([student.number, student.names, place, file])) describe();
+  if (!get("use").hidden && described !== wanted()) describe();
 }
 
 watchStudents((_, r) => {

@@ -8,6 +8,7 @@ const wordings = [
   [/raise --minutes/g, "choose a longer training time"],
   [/--minutes (\d+(?:\.\d+)?)/g, "a training time of $1 min"],
   [/give --minutes/g, "click Train"],
+  [/the network in --start-from/g, "the earlier student"],
   [/ \([^()]*(--[a-z]|docs\/|\b(teacher|student)\.[a-z])[^()]*\)/g, ""],
   [/(^| )--[a-z-]+: /g, "$1"],
   [/,? or [^,;]* ?--[a-z][^,;]*/g, ""],
@@ -18,6 +19,7 @@ const folders = /(?<=^|[ "(])(?:[A-Z]:)?[\\/](?:[^\s\\/]+[\\/])+/g;
 
 // plainly keeps only the names of files, and leaves out the clauses that need a flag. A clause that sends the user to a terminal stays as it is.
 export function plainly(message) {
+  if (message.startsWith("--hold-out ")) return ""; // the studio has chosen that share, and not the user
   const clauses = (state ? message.replaceAll(state.folder, "/project") : message).split(/; |\n/).flatMap((clause) => {
     if (clause.includes("in a terminal")) return clause;
     const reworded = wordings.reduce((text, [from, to]) => text.replace(from, to), clause).replace(folders, "");

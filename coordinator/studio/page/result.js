@@ -5,7 +5,7 @@ import { ask } from "/studio/api.js";
 import { choice } from "/studio/ask.js";
 import { change, open } from "/studio/board.js";
 import { drawChoice } from "/studio/choice.js";
-import { ofStudent, ofTeacher, starred } from "/studio/figures.js";
+import { ofClassifier, ofStudent, ofTeacher, starred, unmet } from "/studio/figures.js";
 import { plainly } from "/studio/messages.js";
 import { drawTradeoff } from "/studio/recall.js";
 import { act, state, watch } from "/studio/state.js";
@@ -21,12 +21,12 @@ const networks = {
   mobilenet_v3_large: "MobileNetV3-Large", mobilenet_v3_small: "MobileNetV3-Small", mobilenet_v2: "MobileNetV2", dinov2: "DINOv2", siglip: "SigLIP",
 };
 
-function network(role, name, { figure = "–", basis, range = "", caveat = "" }, cost) {
+function network(role, name, { figure = "–", basis, range = "", cost: alarms = "", caveat = "" }, cost) {
   const term = (text, value, unit) => make("div", {}, make("dt", { text }), make("dd", {}, value, unit ? make("small", { text: unit }) : ""));
   return make("section", { className: `card ${role.startsWith("Student") ? "student" : ""}`, "aria-label": role },
     make("h2", {}, role + " ", make("small", { text: networks[name] ?? name })),
     make("dl", { className: "figures" }, term(part()?.metric ?? "accuracy", figure), term("size", amount(cost?.megabytes), "MB"), term("per image, one core", amount(cost?.milliseconds), "ms")),
-    make("p", { className: "quiet", text: `${basis} ${range}` }), make("p", { className: "caveat", text: caveat }));
+    make("p", { className: "quiet", text: `${basis} ${range} ${alarms}` }), make("p", { className: "caveat", text: caveat }));
 }
 
 let inUse = null;
@@ -59,6 +59,7 @@ function findings(r) {
   const verdict = (r.verdict?.brief ?? r.verdict?.findings ?? []).filter((f) => !f.includes(r.verdict.mistakes || "\n"));
   const all = part()?.findings(r) ?? (r.test ? onTestSet(r) : verdict), left = r.left_out ?? [];
   const seen = (r.found ?? r.test)?.seen, afresh = "All of them can measure a student that starts afresh, and not from this one.";
+  if (r.operated?.of) all.unshift(`The following is about the student without its recall, when its accuracy is ${ofClassifier(r).figure}.`);
   if (r.learned) all.push(`It trained on the test images before they were set aside, so they cannot measure it. ${afresh}`);
   if (seen) all.push(`Its score leaves out ${count(seen, "test image")} that it trained on. ${afresh}`);
   if (left.length) all.push(`${count(left.length, "image was", "images were")} left out: ${left.slice(0, 3).map((l) => `${l.picture} (${l.reason})`).join(", ")}${left.length > 3 ? ", …" : "."}`);
@@ -70,7 +71,7 @@ function lagOf(r) {
   if (part()) return part().lag(r);
   if (!r.test || !state.album.test.teacher) return null;
   const [teacher, student] = [state.album.test.teacher, r.test].map(({ right, of }) => right / of);
-  return { by: teacher - student, text: `On test images the teacher has ${percent(teacher)}, and the student ${percent(student)}.` };
+  return { by: teacher - student, text: `On test images the teacher has ${percent(teacher)}, and the student ${percent(student)}${r.operated ? " without its recall" : ""}.` };
 }
 
 // advice goes by the gap to the teacher. A student that is far behind needs time, and one that has caught up needs a better teacher, and so more labels.
@@ -135,6 +136,7 @@ function table(all, used) {
     if (await choice(`Delete student ${n}?`, "This cannot be undone.", { yes: "Delete" })) act("/students/remove", n);
   };
   const notes = all.flatMap((r) => [
+    r.operated && `Student ${r.number} is set to catch ${r.operated.goal}.`,
     ofStudent(r).caveat && `* Student ${r.number}: ${ofStudent(r).caveat}`, r.test?.lacks.length && `Student ${r.number} does not know ${r.test.lacks.join(", ")}: those images count as wrong.`,
   ]);
   const imagesOf = (r) => r.found?.images ?? r.test?.of, images = imagesOf(used);
@@ -152,8 +154,9 @@ function table(all, used) {
 function comparison([newest, ...earlier], used) {
   if (newest !== used) {
     const lacks = (newest.names ?? []).filter((name) => !used.names.includes(name)), lacking = lacks.length ? ` Student ${used.number} does not know ${lacks.join(", ")}.` : "";
-    return `Student ${used.number} (${starred(used)}) is in use, not the newest one, student ${newest.number} (${starred(newest)}).${lacking}`;
+    return `Student ${used.number} (${starred(used)}) is in use, not the newest one, student ${newest.number} (${starred(newest)}).${lacking} ${unmet(newest)}`.trim();
   }
+  if (used.operated) return ""; // its figure is not the one that students are compared by
   const beats = ({ test, names }) => test && used.test && used.names.every((name) => names.includes(name)) && test.seen === used.test.seen && test.right > used.test.right;
   const [better] = earlier.filter(beats).sort((a, b) => b.test.right - a.test.right);
   return better ? `Student ${better.number} gets more test images right: ${starred(better)}. You can go back to it below.` : "";
@@ -163,7 +166,7 @@ watch(drawPair);
 watchStudents((all, r) => {
   get("result").hidden = !r;
   if (!r) return;
-  const note = r.error ?? comparison(all, r);
+  const note = r.error ?? (unmet(r) ? `${unmet(r)} It gives no answers until you change or remove the recall below.` : comparison(all, r));
   get("kept").hidden = !note;
   say(get("kept"), note);
   table(all, r);
@@ -171,7 +174,7 @@ watchStudents((all, r) => {
   drawTradeoff(r);
   inUse = r;
   drawPair();
-  recall(part()?.byClass(r) ?? (r.classes ?? []).map((c) => ({ class: c.class, share: c.right / c.of, text: `${whole(c.right)} of ${whole(c.of)}` })));
+  recall(part()?.byClass(r) ?? ((r.operated ?? r).classes ?? []).map((c) => ({ class: c.class, share: c.right / c.of, text: `${whole(c.right)} of ${whole(c.of)}` })));
   settings(r.settings ?? []);
   for (const [id, list] of Object.entries(lists)) {
     Object.assign(list, { number: r.number, from: 0 });

@@ -8,7 +8,7 @@ import { shoot } from "/studio/camera.js";
 import { ofTeacher } from "/studio/figures.js";
 import { digitOf, meant } from "/studio/labels.js";
 import { reason } from "/studio/messages.js";
-import { act, refresh, state, unsorted, watch } from "/studio/state.js";
+import { act, isUnsorted, refresh, state, unsorted, watch } from "/studio/state.js";
 import { part } from "/studio/task.js";
 import { bring, droppable } from "/studio/upload.js";
 import { bar, button, redraw, toast } from "/studio/widgets.js";
@@ -114,8 +114,9 @@ export async function addClasses(typed) {
     const one = { one: "One class" }, several = { several: `${names.length} classes` }, list = names.length > 2 || !state.classes.length;
     names = { one: [typed.trim()], several: names }[await choice(`One class, or ${names.length}?`, typed, list ? { ...several, ...one } : { ...one, ...several })] ?? [];
   }
+  if (!part() && names.some(isUnsorted)) return toast(`“${names.find(isUnsorted)}” is the folder of the unsorted images. Choose another name.`, { failed: true });
   if (!names.length || !await meant(typed.trim())) return;
-  for (const name of names) await (part() ? act : change)("/classes/add", { name });
+  for (const name of names) await change("/classes/add", { name }, (there) => `The class “${there}” exists already.`);
   await offerWords();
 }
 

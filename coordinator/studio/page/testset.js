@@ -7,12 +7,12 @@ import { part } from "/studio/task.js";
 import { toast } from "/studio/widgets.js";
 import { count } from "/studio/words.js";
 
-// wanted returns what the test set needs, as a reason, a button's text and the images to draw; null: nothing.
+// wanted returns what the test set needs, as a reason, a button's text and the images to draw; null: nothing. first says that it is yet to be begun.
 export function wanted({ album: { test, unsorted } }) {
-  const label = (n) => (unsorted || test.waiting ? `Label ${count(n, "test image")}` : `Set ${count(n, "test image")} aside`);
+  const label = (n) => (unsorted || test.waiting || test.guessed ? `Label ${count(n, "test image")}` : `Set ${count(n, "test image")} aside`);
   if (test.waiting) return { why: `${count(test.waiting, "test image has", "test images have")} no label yet.`, text: label(test.waiting), draw: 0 };
   if (!test.labelled && test.more) {
-    return { why: "There is no test set yet. Only random images that no model trains on show the accuracy to expect.", text: label(test.more), draw: test.more };
+    return { why: "There is no test set yet. Only random images that no model trains on show the accuracy to expect.", text: label(test.more), draw: test.more, first: true };
   }
   return test.due ? { why: "The test set lacks its share of the new images.", text: label(test.due), draw: test.due } : null;
 }

@@ -54,11 +54,13 @@ function drawChecks() {
     !obstacle && omitted.length && note(`The student will not know ${omitted.join(", ")}, of which there is no example.`, leave("Label images", open)),
     drafts.length && note(`${count(drafts.length, "image has", "images have")} a draft, which the student learns only if you accept it.`, leave("Open", () => part().openImage(drafts[0]))),
   ].filter(Boolean));
-  redraw(get("plan-test"), need, () => (!need ? [] : [make("span", { text: need.why }), button(`${need.text} first`, async () => {
+  const late = need?.first && get("start").value === "further", advised = need && !late; // the student that goes on has learned the images to draw from
+  const why = late ? "There is no test set yet. One that you draw now can measure only a student that starts afresh." : need?.why;
+  redraw(get("plan-test"), [need, late], () => (!need ? [] : [make("span", { text: why }), button(`${need.text} first`, async () => {
     get("plan").close();
     if (await labelTest(need.draw)) reopen();
-  }, { className: "main" })]));
-  get("start-training").className = need ? "" : "main";
+  }, { className: advised ? "main" : "" })]));
+  get("start-training").className = advised ? "" : "main";
   get("from").hidden = get("plan-test").hidden = get("start-training").disabled = Boolean(obstacle);
 }
 
@@ -92,7 +94,10 @@ const underWay = () => state.training && state.training.stage !== "failed";
 
 get("go").addEventListener("click", () => (underWay() ? showView("train") : plan()));
 get("plan-no").addEventListener("click", () => get("plan").close());
-get("start").addEventListener("change", () => { get("where").disabled = get("start").value !== "known"; });
+get("start").addEventListener("change", () => {
+  get("where").disabled = get("start").value !== "known";
+  drawChecks();
+});
 get("recover-label").addEventListener("click", () => open());
 get("recover-train").addEventListener("click", () => plan());
 get("stop").addEventListener("click", () => act("/stop"));
@@ -173,7 +178,7 @@ watch((s) => {
   if (t) drawTraining(t);
   if (get("plan").open) drawChecks();
   if (before && get("train").hidden) {
-    if (!t && s.students.includes(before.number)) toast(`Student ${before.number} is ready${s.shown === before.number ? "" : `, but student ${s.shown} is better and stays in use`}.`);
+    if (!t && s.students.includes(before.number)) toast(`Student ${before.number} is ready${s.shown === before.number ? "" : `, but student ${s.shown} stays in use`}.`);
     if (t?.stage === "failed" && before.stage !== "failed") toast("Training failed. Click Results to see why.", { failed: true });
   }
   before = t;

@@ -83,9 +83,9 @@ async function some(files, report) {
   const left = (f, error) => { report.left(f.path, error.message); report.done++; report.show(); };
   const readable = [];
   for (const f of files) {
-    const { name, archive, heap, class: of } = f.planned;
+    const { name, archive, heap, fallback, class: of } = f.planned;
     try {
-      readable.push({ ...f, upload: { class: of, name, archive, heap, refused: "", size: f.file.size, mark: await markOf(f.file) } });
+      readable.push({ ...f, upload: { class: of, name, archive, heap, fallback, refused: "", size: f.file.size, mark: await markOf(f.file) } });
     } catch (error) { left(f, error); }
   }
   const here = await patiently(() => tell("/arrived", readable.map((f) => f.upload)));
@@ -102,19 +102,22 @@ async function some(files, report) {
   await Promise.all(Array.from({ length: atOnce }, work));
 }
 
-// joinsClass asks before files that may have classes of their own join one class. It returns "yes", "no", or "" if the user cancels.
+// joinsClass asks before files that may have classes of their own join one class. It returns "yes", "no", or "" if the user cancels. Only the studio can
+// look into an archive, so with "unless" that decides.
 async function joinsClass(paths, to) {
   const planned = await tell("/plan", { paths, class: "" }), folders = [...new Set(planned.map((p) => p.class))].filter(Boolean);
   const packed = planned.some((p) => p.archive) || await tell("/labelled", paths);
   if (!packed && folders.length < 2 && !folders.some((name) => name !== to && state.order.includes(name))) return "yes";
   const detail = packed ? "They may come with classes of their own." : `Their folders are ${listed(folders)}.`;
-  return choice(`Do all these images show “${to}”?`, detail, { no: packed ? "No, keep their own classes" : "No, the folders are classes", yes: `Yes, add all to ${to}` });
+  const usual = packed ? { unless: "Yes, unless they have classes" } : { no: "No, the folders are classes" };
+  return choice(`Do all these images show “${to}”?`, detail, { ...usual, yes: `Yes, add all to ${to}` });
 }
 
 const listed = (names) => names.slice(0, 8).join(", ") + (names.length > 8 ? ` and ${whole(names.length - 8)} more` : "");
 
 // plan says what becomes of files. Folders may be classes, or just the days on which the images were taken, so the user is asked. null: cancelled.
-async function plan(paths, to, asked = false) {
+// fallback is the class of those that have none.
+async function plan(paths, to, asked = false, fallback = "") {
   const planned = await tell("/plan", { paths, class: to });
   let classes = [...new Set(planned.map((p) => p.class))].filter((name) => name && name !== unsorted);
   if (!to && classes.length === 1 && noClass.test(classes[0])) {
@@ -139,7 +142,7 @@ async function plan(paths, to, asked = false) {
     if (answer === "no" && classes.length > 1) return plan(paths, unsorted); // the folders become part of the names
     if (answer === "no") for (const p of planned) p.class = unsorted;
   }
-  return planned.map((p) => (p.archive ? { ...p, heap: true } : { ...p, class: p.class || unsorted }));
+  return planned.map((p) => (p.archive ? { ...p, heap: true, fallback } : { ...p, class: p.class || fallback || unsorted }));
 }
 
 // bring takes files into a class, or for "" into those that their folders name.
@@ -147,9 +150,10 @@ export async function bring(files, to = "", quiet = false) {
   if (taskPart()) to = "";
   const joins = to && to !== unsorted && !quiet && files.length ? await joinsClass(files.map((f) => f.path), to) : "yes";
   if (!joins) return;
-  if (joins === "no") to = "";
+  const fallback = joins === "unless" ? to : "";
+  if (joins !== "yes") to = "";
   if (!to && await tell("/labelled", files.map((f) => f.path))) files = [bundle(files)];
-  const planned = files.length && await plan(files.map((f) => f.path), to, joins === "no");
+  const planned = files.length && await plan(files.map((f) => f.path), to, joins !== "yes", fallback);
   if (!planned) return;
   if (!quiet) for (const old of get("uploads").querySelectorAll(".over-and-done")) old.remove();
   const all = files.map((f, i) => ({ ...f, planned: planned[i] }));
@@ -169,12 +173,17 @@ export async function bring(files, to = "", quiet = false) {
   report.end();
 }
 
+// outcome says what has become of some images.
+const outcome = ({ added = 0, labelled = 0, known = 0, disputed = 0 }) => [
+  added && `${count(added, "image")} added`, labelled && `${count(labelled, "unsorted image")} labelled`, known && `${whole(known)} already here`,
+  disputed && `${whole(disputed)} already here in another class, and left there`,
+].filter(Boolean);
+
 // Report shows how far an upload is, and what came of it.
 class Report {
   total = 0;
   done = 0;
-  taken = 0;
-  known = 0;
+  fates = {}; // the number of images with each
   archives = 0;
   out = []; // paths, each with a reason
 
@@ -195,8 +204,7 @@ class Report {
   took(here, planned) {
     this.done++;
     if (planned.archive) this.archives++;
-    else if (here.known) this.known++;
-    else this.taken++;
+    else this.fates[here.fate] = (this.fates[here.fate] ?? 0) + 1;
   }
 
   left(path, why) { this.out.push([path, why]); }
@@ -213,9 +221,7 @@ class Report {
   end() {
     localStorage.removeItem(unfinished);
     this.bar.hidden = true;
-    const parts = [];
-    if (this.taken) parts.push(`${count(this.taken, "image")} added`);
-    if (this.known) parts.push(`${whole(this.known)} already here`);
+    const parts = outcome(this.fates);
     if (this.out.length) parts.push(`${count(this.out.length, "file")} left out`);
     if (!parts.length && !this.archives) parts.push("No images were found");
     say(this.text, parts.join(", ") + ".");
@@ -248,7 +254,7 @@ export function unpacking(list, first) {
     archives[i].over = u.over;
     text.className = u.error ? "error" : "";
     const name = u.name.replace(/\.tar$/, ""); // which the page may have added
-    const line = u.error ? `${name}: ${reason(u.error)}` : u.over ? `${name}: ${count(u.added, "new image")}, of ${whole(u.total)}.` :
+    const line = u.error ? `${name}: ${reason(u.error)}` : u.over ? `${name}: ${outcome(u.fates).join(", ") || "no images"}.` :
       `Unpacking ${name}${u.total ? `: ${whole(u.done)} of ${count(u.total, "image")}` : " …"}`;
     fill(text, line.split("`").map((piece, i) => (i % 2 ? make("code", { text: piece }) : piece)));
     leftOut(left, u.over ? [...u.left_out.map((l) => [l.picture, l.reason]), ...u.notes.map((n) => [u.name, n])] : []);

@@ -154,7 +154,7 @@ get("show-heat").addEventListener("change", drawHeat);
 watchStudents((_, r) => {
   get("usable").hidden = !r?.exports;
   get("nothing-to-use").hidden = Boolean(r?.exports);
-  const key = JSON.stringify([r?.number, r?.names, r?.choice?.chosen]);
+  const key = JSON.stringify([r?.number, r?.names, r?.choice?.chosen, r?.operated?.version]);
   if (!r?.exports || key === student) return;
   student = key;
   const taught = ["cascade", "teacher"].includes(r.choice?.chosen);

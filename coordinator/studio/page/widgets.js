@@ -40,7 +40,8 @@ let toastTimer = 0;
 export function toast(text, { failed = false, undo = null, images = [] } = {}) {
   const box = get("toast");
   box.className = failed ? "failed" : "";
-  fill(box, [...images, make("span", { text }), ...undo ? [button("Undo", undo, { className: "small" })] : []]);
+  const once = () => { fill(box, []); undo(); }; // a second click would reach an earlier edit of the same title
+  fill(box, [...images, make("span", { text }), ...undo ? [button("Undo", once, { className: "small" })] : []]);
   clearTimeout(toastTimer);
   toastTimer = setTimeout(() => fill(box, []), failed ? 10_000 : 4000);
 }

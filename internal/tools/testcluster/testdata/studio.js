@@ -120,16 +120,53 @@ const steps = {
 
   faults: () => faults,
 
-  // recall trains a student for two classes, and chooses how much of the rarer one it catches.
-  async recall({ url }) {
+  // recall trains a student for two classes, with the advised test set or without one, and chooses how much of a class it catches. All that the page shows follows.
+  async recall({ url, tested, name, tried }) {
     await open(url);
-    await train("random");
-    await page.waitForSelector("#tradeoff:not([hidden])");
-    await page.locator("#share").fill("80");
-    await page.click("#use-recall");
+    await page.click("#go");
+    if (tested) await page.click("#plan-test .main");
+    await page.selectOption("#start", "random");
+    await page.click("#start-training");
+    await finished(1);
+    await page.click("#to-use");
+    await page.setInputFiles("#choose-try", tried);
+    const flagged = async () => {
+      await page.waitForSelector(`text=${tried.length} of ${tried.length} answered`);
+      return (await texts("#tried p")).filter((text) => text.endsWith(name)).length;
+    };
+    const before = await flagged();
+    await page.click("#to-train");
+    for (const index of [0, 1]) {
+      await page.selectOption("#caught", { index });
+      assert(await page.isVisible("#share"), await page.textContent("#cost"));
+    }
+    await page.selectOption("#caught", name);
+    await page.locator("#share").fill("95");
+    await Promise.all([page.waitForResponse("**/try"), page.click("#use-recall")]);
     await page.waitForSelector("#drop-recall:not([hidden])");
+    await page.waitForSelector(`#pair >> text=To catch 95% of ${name}`);
     await inspect("recall");
-    return texts("#tradeoff p");
+    const cost = await page.textContent("#cost");
+    await page.click("#to-use");
+    const after = await flagged(), card = await page.textContent("#export-basis");
+    assert(card.includes(`has ${await share()} accuracy`) && card.includes(cost), card);
+    return { cost, before, after };
+  },
+
+  // keepRecall adds images, sets test images aside, and updates the student.
+  async keepRecall({ pictures, name }) {
+    await page.setInputFiles("#choose-folder", pictures);
+    await page.click("text=Yes, it is a class");
+    await page.waitForSelector("text=20 new images: update?");
+    await page.click("#update");
+    assert.equal(await page.locator("#start-training.main").count(), (await state()).album.test.labelled ? 0 : 1); // a first test set could not measure an update
+    await page.click("#plan-test button");
+    await page.click("#start-training");
+    await finished(2);
+    if (await page.isVisible("#students tr:first-child >> text=/^Use$/")) await page.click("#students tr:first-child >> text=/^Use$/");
+    await page.waitForSelector(`#pair .student:has-text("Student 2") >> text=To catch 95% of ${name}`);
+    await inspect("recall-updated");
+    return null;
   },
 
   // broken uploads a folder, and closes the page when some pictures are there.
@@ -219,6 +256,11 @@ const steps = {
     await page.click("text=No, the folders are classes");
     await until(({ album }) => album.pictures === 20);
     assert.deepEqual(await counts(), { unsorted: 8, across: 6, down: 6 });
+    await page.setInputFiles("#choose-files", zip);
+    await page.click("#answers .main");
+    await page.waitForSelector("text=holiday.zip: 4 unsorted images labelled");
+    await until(({ album }) => album.unsorted === 4);
+    assert.deepEqual(await counts(), { unsorted: 4, across: 10, down: 6 });
 
     await visit("Unsorted");
     const dropLoose = async (said) => {
@@ -232,11 +274,30 @@ const steps = {
     const accept = page.locator("[data-key=accept]"), offered = parseInt((await accept.textContent()).match(/\d+/));
     await changes(() => accept.dblclick({ delay: 30 }));
     const accepted = await counts();
-    assert.equal(accepted.unsorted, 208 - offered);
+    assert.equal(accepted.unsorted, 204 - offered);
     await dropLoose("200 already here");
     await page.setInputFiles("#choose-files", zip);
-    assert.equal((await unpacked(3)).unpacking[2].added, 0);
+    assert.deepEqual((await unpacked(4)).unpacking[3].fates, { known: 4 });
     assert.deepEqual(await counts(), accepted);
+
+    await page.fill("#class-name", "Across");
+    await changes(() => keys("Enter"));
+    assert.equal(await page.textContent("#toast"), "The class “across” exists already.");
+
+    await page.locator(".tile").first().dblclick();
+    await page.hover("#viewer-chips button");
+    for (const clickCount of [1, 2, 3]) {
+      await page.mouse.down({ clickCount });
+      await page.mouse.up({ clickCount });
+      await page.waitForTimeout(400);
+    }
+    await page.waitForSelector("#viewer-place >> text=4 of");
+    await changes(() => keys("Escape"));
+    assert.equal((await counts()).across, accepted.across + 3);
+    await page.focus("#grid");
+    await changes(() => keys("Control+z", "Control+z", "Control+z", "Control+Shift+Z", "Control+z"));
+    await until(({ album }) => album.unsorted === accepted.unsorted);
+    await page.waitForSelector("#grid:not([aria-busy=true])");
 
     await page.locator(".tile").first().dblclick();
     await Promise.all([page.waitForResponse("**/label"), keys("1")]);
@@ -518,7 +579,7 @@ const steps = {
     return null;
   },
 
-  // choose trains, and returns what the teacher and then the cascade say of an image.
+  // choose trains, and returns what the teacher and then the cascade say of an image. The next training keeps that choice.
   async choose({ url, picture }) {
     await open(url);
     await train("random");
@@ -537,6 +598,11 @@ const steps = {
     }
     await page.waitForSelector("#answer >> text=/The (student|teacher) answered/");
     await inspect("use-cascade");
+    await page.click("#to-train");
+    await train("further");
+    await finished(2);
+    const { choice } = await page.evaluate(async () => (await import("/studio/api.js")).ask("/students/2"));
+    assert.equal(choice.chosen, "cascade");
     return says;
   },
 
