@@ -12,6 +12,7 @@ import (
 	"pupil/internal/tools/testfile"
 	"pupil/internal/tools/testhub"
 	"pupil/internal/tools/testonnx"
+	"pupil/internal/zoo/stock"
 	"pupil/storage/diskcache"
 )
 
@@ -37,7 +38,7 @@ func TestStudentForBoxes(t *testing.T) {
 		"limits, no YOLOX": {Config: Config{MaxMegabytes: 30}, missing: true, said: "only if the student starts from YOLOX"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if testhub.Use(t); !c.missing {
+			if testhub.Use(t).Publish(stock.LargeStudent.Name, testhub.Model{Files: modelFiles(t)}); !c.missing {
 				cacheDetector(t)
 			}
 			m := newStages(t, c.Config)
