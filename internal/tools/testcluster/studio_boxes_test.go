@@ -138,7 +138,7 @@ func TestStudioEditor(t *testing.T) {
 		}
 	}
 	makeProject(t, project, map[string]any{"minutes": 0.1, "overrides": map[string]string{"student.init": filepath.Join(project, "lost-weights")}})
-	_, url := startStudio(t, project, "--teacher", "none", "--detector", "none")
+	_, url := startStudio(t, project, "--teacher", "none", "--detector", "none", "--start-from", "none")
 	page := startBrowser(t)
 	page.step(map[string]any{
 		"step": "editor", "url": url, "boxes": filepath.Join(boxes, "few"), "masks": filepath.Join(masks, "few"), "folder": filepath.Join(project, "pictures", "images"),

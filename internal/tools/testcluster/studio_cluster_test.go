@@ -33,7 +33,7 @@ func TestStudioOnCluster(t *testing.T) {
 	for n := range 4 {
 		stripes(t, filepath.Join(project, "pictures", "unlabelled", fmt.Sprint(n, ".png")), n%2 == 1, uint64(each+n))
 	}
-	choices := `{"minutes": 0.1, "overrides": {"student.width": "0.25", "epochs": "60", "checkpoint.every": "20"}}`
+	choices := `{"minutes": 0.1, "known": false, "overrides": {"student.width": "0.25", "epochs": "60", "checkpoint.every": "20"}}`
 	testfile.Write(t, filepath.Join(project, "studio.json"), []byte(choices))
 	c := testcluster.StartCluster(t, 1)
 	c.StartWorker("w0")
