@@ -77,6 +77,9 @@ func (p planner) chooseStudent(ctx context.Context, d draft) (_ student, err err
 	if p.limited() || p.budgeted() {
 		return chosen, fmt.Errorf("no student within the limits can be downloaded: %w; %s", first, offlineAdvice("--start-from", all[0]))
 	}
+	if d.asked.Overrides.Sets("student.init", "student.architecture") { // The job would not have started from them.
+		return chosen, nil
+	}
 	return chosen, fmt.Errorf("the student's pretrained weights cannot be downloaded: %w%s. --start-from none does without them, "+
 		"which costs 10 points of accuracy or more with a few thousand photographs", first, orCopy(first, "--start-from", all[0]))
 }
