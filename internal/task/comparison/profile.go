@@ -75,16 +75,21 @@ func (p *Profile) Lines() (lines []string) {
 
 // Text says what recall a model for some task has reached, and at what price.
 func (r Reached) Text(taskName string) string {
-	alarms := "not known, since all images have that class"
-	if r.FalseAlarms != nil && taskName == target.Boxes {
-		alarms = figure(taskName, FalseAlarms, *r.FalseAlarms) + " per image"
-	} else if r.FalseAlarms != nil {
-		alarms = percent(*r.FalseAlarms) + " of the other images"
-	}
 	wanted := "where %s is wanted"
 	if r.Missed() {
 		wanted = "which clearly misses the wanted %s"
 	}
 	return fmt.Sprintf("recall of %s: %s of %s (%.1f to %.1f), "+wanted+"; false alarms: %s",
-		plain.Text(r.Class), percent(r.Recall), plural.Count(r.Count, unit(taskName)), 100*r.Low, 100*r.High, confidence.Percent(r.Wanted), alarms)
+		plain.Text(r.Class), percent(r.Recall), plural.Count(r.Count, unit(taskName)), 100*r.Low, 100*r.High, confidence.Percent(r.Wanted), r.Alarms(taskName))
+}
+
+// Alarms says how many false alarms a model for some task has given.
+func (r Reached) Alarms(taskName string) string {
+	switch {
+	case r.FalseAlarms == nil:
+		return "not known, since all images have that class"
+	case taskName == target.Boxes:
+		return figure(taskName, FalseAlarms, *r.FalseAlarms) + " per image"
+	}
+	return percent(*r.FalseAlarms) + " of the other images"
 }

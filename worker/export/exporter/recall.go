@@ -61,12 +61,7 @@ func (e *Exporter) checkRecalls(m *model.Model, c *export.Config, measured []Rec
 }
 
 func (r Recall) text(t task.Task) string {
-	alarms := fmt.Sprintf("flags %.1f%% of the other images against %.1f%%", 100**r.File.FalseAlarms, 100**r.Model.FalseAlarms)
-	if t.Traits().Detected {
-		alarms = fmt.Sprintf("gives %.2f false boxes per image against %.2f", *r.File.FalseAlarms, *r.Model.FalseAlarms)
-	}
-	return fmt.Sprintf("of %d examples of %s, it catches %.1f%% against the model's %.1f%% (%s wanted), and it %s",
-		r.File.Count, plain.Text(r.File.Class), 100*r.File.Recall, 100*r.Model.Recall, confidence.Percent(r.File.Wanted), alarms)
+	return fmt.Sprintf("%s; the model has %.1f%% and %s", r.File.Text(t.Name()), 100*r.Model.Recall, r.Model.Alarms(t.Name()))
 }
 
 // compareRecalls measures the recalls in the file's answers and in the model's own, for the classes that have enough examples and other images.
