@@ -40,11 +40,11 @@ func (e *Exporter) roundsOtherwise(m *model.Model) bool {
 
 // checkRecalls refuses a file that does not keep the model's recalls. One that rounds otherwise than its model must have shown that it does.
 func (e *Exporter) checkRecalls(m *model.Model, c *export.Config, measured []Recall) error {
-	instead := "export it in float16 or float32"
+	instead := "export it in float32"
 	switch {
 	case m.State.Ranges != nil:
 		instead = "export it in integers, as it was trained"
-	case m.Dense() && !e.roundsOtherwise(m):
+	case c.Precision == export.Float32:
 		instead = "choose a --shape with the proportions of your images"
 	}
 	wanted := recallsOf(c)
@@ -67,7 +67,7 @@ func (r Recall) text(t task.Task) string {
 // compareRecalls measures the recalls in the file's answers and in the model's own, for the classes that have enough examples and other images.
 // float is the pass in float32.
 func (t *trial) compareRecalls(file, float pass) (all []Recall, err error) {
-	if len(recallsOf(t.config)) == 0 || !t.model.Dense() && !t.roundsOtherwise(t.model) && t.config.Precision != export.Float16 {
+	if len(recallsOf(t.config)) == 0 || file.scoring.Scored == 0 {
 		return nil, nil
 	}
 	own, err := t.ownAnswers(float)
@@ -90,11 +90,9 @@ func (t *trial) compareRecalls(file, float pass) (all []Recall, err error) {
 
 // ownAnswers are those that pupil predict gives for the sample.
 func (t *trial) ownAnswers(float pass) ([]model.Answer, error) {
-	switch {
-	case t.model.Dense():
-		p, err := t.predicted()
+	if p, err := t.predicted(); p.answers != nil || err != nil {
 		return p.answers, err
-	case t.model.State.Ranges == nil:
+	} else if t.model.State.Ranges == nil {
 		return float.answers, nil
 	}
 	own := *t.config
@@ -112,12 +110,10 @@ func (t *trial) reached(answers []model.Answer) ([]comparison.Reached, error) {
 	side, add := evaluate.Observe(new(*t.predictor))
 	names := t.config.Classes()[:len(t.sample.names)]
 	side.Recalls = (&confidence.Record{MinRecall: recallsOf(t.config)}).Renamed(names, t.sample.names).MinRecall
-	answers = slices.DeleteFunc(slices.Clone(answers), func(a model.Answer) bool { return a.Truth == task.Truth{} })
-	if len(answers) == 0 {
-		return nil, nil
-	}
 	for _, a := range answers {
-		if err := add(a); err != nil {
+		if a.Truth == (task.Truth{}) {
+			continue
+		} else if err := add(a); err != nil {
 			return nil, err
 		}
 	}

@@ -68,7 +68,7 @@ type Quality struct {
 	Score    *task.Score `json:"score,omitempty"`    // in place of the accuracy, for another task than classes
 	Predict  *task.Score `json:"predict,omitempty"`  // for a dense task: that of pupil predict, which sees each image at its own proportions
 	Reduced  *Reduction  `json:"shorter,omitempty"`
-	Recalls  []Recall    `json:"recalls,omitempty"` // if the file may answer otherwise than the model
+	Recalls  []Recall    `json:"recalls,omitempty"` // if the model has any
 
 	MeasuredStep int `json:"measured_step,omitempty"` // see wire.Classifier
 
