@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"encoding/json/jsontext"
@@ -25,7 +26,7 @@ func Typed(data []byte, v any) error {
 }
 
 func decode(data []byte, v any, options jsonv2.Options) error {
-	data = charset.Unmark(data)
+	data = bytes.TrimPrefix(data, []byte("\ufeff")) // charset.Unmark would link the tables of all encodings into a program that only predicts.
 	err := jsonv2.Unmarshal(data, v, options)
 	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
 		switch line := charset.LineAt(data, max(0, int(syntax.Offset)-1)); {
@@ -84,9 +85,9 @@ func describe(t reflect.Type) string {
 	case t.Kind() == reflect.Pointer:
 		return describe(t.Elem())
 	case v.CanInt():
-		return "a whole number"
+		return "an integer"
 	case v.CanUint():
-		return "a whole number from 0"
+		return "an integer from 0"
 	case v.CanFloat():
 		return "a number"
 	case t.Kind() == reflect.Bool:

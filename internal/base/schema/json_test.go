@@ -16,8 +16,8 @@ func (c *corners) UnmarshalJSON(data []byte) error { return json.Unmarshal(data,
 func TestErrorsNameTheField(t *testing.T) {
 	for text, want := range map[string]string{
 		"\ufeff{\"size\": 3}": "<nil>",
-		"{\n\"size\": \"3\"}": "line 2: size is a text in quotes, but must be a whole number",
-		`{"size": 1.5}`:       "line 1: size is 1.5, but must be a whole number in the usual range",
+		"{\n\"size\": \"3\"}": "line 2: size is a text in quotes, but must be an integer",
+		`{"size": 1.5}`:       "line 1: size is 1.5, but must be an integer in the usual range",
 		"{\"boxes\": [{},\n{},\n{\"bbox\": [1, [2]]}]}": "line 3: boxes[2].bbox[1] is a list, but must be a number",
 		"{\"boxes\": [\n{\"bbox\": {}}]}":               "line 2: boxes[0].bbox is an object, but must be a list",
 		"[]":                                            "line 1: it is a list, but must be an object",

@@ -72,7 +72,7 @@ func (e *Exporter) spareOwnWork(ctx context.Context, b storage.Bucket, m *model.
 		written = append(written, f)
 	}
 	for _, name := range kept {
-		e.console.Note(fmt.Sprintf("%s stays as it is, since it may hold your own work; --replace writes it anew", name))
+		e.console.Note(fmt.Sprintf("%s stays as it is, since it may hold your own work; --replace writes it again", name))
 	}
 	return written, nil
 }
