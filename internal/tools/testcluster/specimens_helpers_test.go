@@ -169,7 +169,7 @@ var releases = map[string]struct {
 		job: "student: { architecture: resnet20, width: 0.125, size: 28, channels: 1, draft: true }\nviews: { student: { warp: 0.4 } }\n" +
 			"teacher: { model: teacher, once: true, head: { fit: true, own: true } }\nloss: [{ name: kl, features: logits }]\n" +
 			"optimizer: { name: adamw, learning_rate: 0.01 }\nevaluate: { quick: true, brief: true, min_recall: disc=0.5 }\ncheckpoint: { every: 4, keep: 2 }\n",
-		questions: map[string][]string{
+		questions: map[string][]string{ // The answers for photo.jpg are those without the release's moiré, a correction that the changelog names.
 			"student.json":        {"worker", "predict", "more/parts/student", "more/new", "--json"},
 			"likeliest.json":      {"worker", "predict", "more/parts/student", "more/new", "--min-recall", "none", "--json"},
 			"lower.json":          {"worker", "predict", "more/parts/student", "more/new", "--min-recall", "scratch=0.6", "--json"},
