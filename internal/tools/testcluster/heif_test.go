@@ -140,9 +140,9 @@ func inStudio(t *testing.T, file string) {
 	}
 	u := studio.Upload{Planned: planned[0], Size: int64(len(data)), Mark: fmt.Sprintf("%x", sha256.Sum256(append(data, data...)))}
 	u.Class = "anna"
-	for _, known := range []bool{false, true} {
+	for _, fate := range []studio.Fate{"added", "known"} {
 		a, err := p.Receive(u, 0, bytes.NewReader(data))
-		if err != nil || !a.Done || a.Known != known || a.Name != "IMG_1.HEIC.jpg" {
+		if err != nil || !a.Done || a.Fate != fate || a.Name != "IMG_1.HEIC.jpg" {
 			t.Errorf("arrived %+v, %v", a, err)
 		}
 	}
