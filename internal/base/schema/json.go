@@ -59,12 +59,12 @@ func Mistyped(err error, below jsontext.Pointer) error {
 	if !ok {
 		return err
 	}
-	var field string
+	var field strings.Builder
 	for _, key := range slices.Concat(slices.Collect(below.Tokens()), strings.FieldsFunc(e.Field, func(r rune) bool { return r == '.' })) {
 		if strings.Trim(key, "0123456789") == "" {
-			field += "[" + key + "]"
+			field.WriteString("[" + key + "]")
 		} else {
-			field += "." + key
+			field.WriteString("." + key)
 		}
 	}
 	kind, number, _ := strings.Cut(e.Value, " ")
@@ -73,7 +73,7 @@ func Mistyped(err error, below jsontext.Pointer) error {
 	if kind == "number" && number != "" {
 		is, wanted = number, wanted+" in the usual range"
 	}
-	return fmt.Errorf("%.200s is %.40s, but must be %s", plain.Text(cmp.Or(strings.TrimPrefix(field, "."), "it")), cmp.Or(is, kind), wanted)
+	return fmt.Errorf("%.200s is %.40s, but must be %s", plain.Text(cmp.Or(strings.TrimPrefix(field.String(), "."), "it")), cmp.Or(is, kind), wanted)
 }
 
 // describe says which JSON values a type takes.

@@ -43,7 +43,7 @@ func TestOnlyUsedNamesMustBeReadable(t *testing.T) {
 func TestOwnYOLOFilesArePredictions(t *testing.T) {
 	own := string(target.MarkPredictedBoxes([]byte("0 0.250000 0.500000 0.500000 1.000000\n")))
 	set := files{"own.txt": own, "windows.txt": strings.ReplaceAll(own, "\n", "\r\n"), "empty.txt": "", "edited.txt": own + left, "typed.txt": left}
-	for _, name := range strings.Fields("own windows empty edited typed") {
+	for name := range strings.FieldsSeq("own windows empty edited typed") {
 		set[name+".png"] = photo(t, 40, 20)
 	}
 	s, err := source.Open(t.Context(), set.write(t), asBoxes)
