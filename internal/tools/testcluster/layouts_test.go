@@ -47,6 +47,7 @@ func writeLayouts(t *testing.T, root string) {
 	write([]byte("name: job"), "job/job.yaml")
 	write([]byte(`{"name": "of another program"}`), "folders/manifest.json")
 	write([]byte(`["0123456789abcdef"]`), "packed/originals.json")
+	write([]byte(`{"0123456789abcdef":"fedcba9876543210"}`), "packed/reduced.json")
 	for _, name := range []string{"table.zip", "splits.zip", "packed.zip", "few.tar", "sidecars.tar", "packed.tar"} {
 		var b bytes.Buffer
 		var w interface {
