@@ -46,11 +46,11 @@ func TestClosedTo(t *testing.T) {
 func TestPrivateHomeCountsOnceAnOutputLeavesIt(t *testing.T) {
 	root := t.TempDir()
 	home := filepath.Join(root, "home")
-	if err := errors.Join(os.MkdirAll(home+"/work/photos", 0o755), os.Chmod(home+"/work", 0o755), os.Chmod(home+"/work/photos", 0o755), os.Chmod(home, 0o700),
-		os.Symlink(root, home+"/work/scratch")); err != nil {
+	if err := errors.Join(os.MkdirAll(home+"/project/photos", 0o755), os.Chmod(home+"/project", 0o755), os.Chmod(home+"/project/photos", 0o755), os.Chmod(home, 0o700),
+		os.Symlink(root, home+"/project/scratch")); err != nil {
 		t.Fatal(err)
 	}
-	t.Chdir(home + "/work")
+	t.Chdir(home + "/project")
 	for output, want := range map[string]fs.FileMode{"job": 0, "../job": 0, "../../job": 0o077, root + "/job": 0o077, "scratch/job": 0o077} {
 		if got := closedTo([]string{"photos"}, []string{output}, func(string) bool { return true }); got != want {
 			t.Errorf("%s: got %o, want %o", output, got, want)
