@@ -248,7 +248,7 @@ module.exports = (page, { open, inspect, until, state, finished, share, saveExpo
         await page().waitForSelector("#advice button");
       };
       await show({ found: null, score: { ...result.found, seen: 0 }, unlabelled: 20 }); // without a test set
-      assert.match(await page().textContent("#pair .student"), /held-out images\. These are images that you chose to label/);
+      assert.match(await page().innerText("#pair .student"), /held-out images\.\s+These are images that you chose to label/);
       for (const [value, wanted] of [[1, "Label more"], [0.19, "Train longer"]]) {
         await show({ found: { ...result.found, value, lacks: [] } });
         assert.deepEqual(await page().locator("#advice button").allTextContents(), [wanted]);
