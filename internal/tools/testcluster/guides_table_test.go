@@ -36,7 +36,7 @@ var guides = []guidePage{
 		changes: []string{`breeds`, "cats"},
 		figures: append([]string{
 			"at 224 x 224 pixels", "at 128~160 x 128~160 pixels",
-			"88.2 MB", "87~89 MB",
+			"27.2 MB", "26~28 MB",
 			"18.3 MB", "18~19 MB",
 			"200 held-out images", "15 held-out images",
 			"expect 90% to 98%", "expect 50~85% to 90~100%",

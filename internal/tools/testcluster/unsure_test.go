@@ -132,6 +132,9 @@ func TestCascadeInInt8(t *testing.T) {
 	if stored := first.Choice.Offer("teacher").Megabytes; !first.Choice.Int8 || !bytes.Contains(weights, []byte(blockwise.Metadata)) || 1e6*stored > float64(len(weights)) {
 		t.Errorf("the teacher has %d bytes; %+v", len(weights), first.Choice)
 	}
+	if cost, offer := first.Costs.Teacher, first.Choice.Offer("teacher"); cost.Megabytes != offer.Megabytes || cost.Milliseconds != offer.Milliseconds {
+		t.Errorf("one summary gives the teacher's cost as %+v and as %+v", cost, offer)
+	}
 	predict := func(model string, flags ...string) string {
 		return worker(t, append([]string{"predict", u.path(model), u.path("few/test/0")}, flags...)...)
 	}
