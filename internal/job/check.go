@@ -258,6 +258,11 @@ func (d *decoder) checkNames(h Head) {
 func (d *decoder) checkStudent(s Student) {
 	d.checkSHA256("student.init_sha256", s.InitSHA256, "student.init", s.Init)
 	d.checkSHA256("student.origin", s.Origin, "student.init", s.Init)
+	for _, pair := range s.Renamed {
+		if old, name, _ := strings.Cut(pair, "="); (old == "" || name == "") && d.ok("student.renamed") {
+			d.fault("student.renamed", "has %q; expected OLD=NEW, such as cat=Bengal", shorten(pair))
+		}
+	}
 	if !d.ok("student.architecture", "student.width", "student.widths", "student.size", "student.channels") {
 		return
 	}

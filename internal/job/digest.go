@@ -14,7 +14,7 @@ import (
 // Digest identifies the job's result. It is the hexadecimal SHA-256 of the job's canonical JSON (sorted keys, all defaults filled in), without
 // the keys that do not affect the student:
 //
-//   - name, bucket, checkpoint.*, evaluate.* and teacher.store
+//   - name, bucket, checkpoint.*, evaluate.*, teacher.store and student.renamed
 //   - health.*, unless collapse.effective_rank depends on it
 //   - views.strength, since the values derived from it are included
 //   - dataset.train, dataset.validation, dataset.test, teacher.model, teacher.second.model, teacher.kept.features and student.init, whose contents
@@ -25,7 +25,7 @@ func (s *Spec) Digest() string {
 	c := *s
 	c.Task = s.storedTask()
 	c.Name, c.Dataset.Train, c.Dataset.Test, c.Bucket = "", "", "", 0
-	c.Checkpoint, c.Evaluate, c.Views.Strength = Checkpoint{}, Evaluate{}, 0
+	c.Checkpoint, c.Evaluate, c.Views.Strength, c.Student.Renamed = Checkpoint{}, Evaluate{}, 0, nil
 	if s.Collapse.EffectiveRank == 0 {
 		c.Health = Health{}
 	}

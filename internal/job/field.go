@@ -26,6 +26,7 @@ const (
 	TypeRange    Type = "range"    // [lowest, highest], two numbers in this order
 	TypePair     Type = "pair"     // [a, b], two numbers in any order
 	TypeNumbers  Type = "numbers"  // a list of numbers
+	TypeTexts    Type = "texts"    // a list of texts
 )
 
 // Field documents one key of the job file. The decoder uses the same description.
@@ -147,6 +148,8 @@ func (f Field) Expects() string {
 		return join("[a, b], two numbers", each)
 	case TypeNumbers:
 		return join("a list of numbers", each)
+	case TypeTexts:
+		return "a list of texts"
 	}
 	return "text"
 }

@@ -391,6 +391,10 @@ func networkFields() []Field {
 			Meaning: "Checksum of `origin.safetensors` in the folder `init`. The student then [starts afresh](update.md#continuing-or-afresh) from those weights.",
 		},
 		{
+			Path: "student.renamed", Type: TypeTexts, Default: "[]",
+			Meaning: "`OLD=NEW` for each class of `init` that was [renamed, split or merged](update.md#other-names-for-old-classes). Only comparisons of the two students read it.",
+		},
+		{
 			Path: "student.letterbox", Type: TypeNumber, Unit: "factor", Default: "0", Bounds: closed(0, 128),
 			Meaning: "For boxes: the side of [a file for YOLO](phone.md#programs-for-yolo), as a multiple of resize. 0 means the square that holds a usual image.",
 		},

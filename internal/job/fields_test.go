@@ -191,7 +191,7 @@ A job is a YAML file. Most keys have defaults, so this one is complete:
 	"- Unknown or duplicate keys, anchors and aliases are errors.\n" +
 	"- A *location* is a URL, or a path relative to the job file. A *range* is `[low, high]`. *Progress* is a fraction of all steps.\n" +
 	"- `--set steps=40 --set teacher=null` overrides keys; `null` resets a single value. Setting `steps` replaces `epochs`, and vice versa.\n" +
-	"- The job's *digest* covers the keys that affect the student. It excludes locations, `name`, `bucket`, `checkpoint`, `evaluate` and, unless\n" +
+	"- The job's *digest* covers the keys that affect the student. It excludes locations, `name`, `bucket`, `checkpoint`, `evaluate`, `student.renamed` and, unless\n" +
 	"  `collapse` uses it, `health`.\n"
 
 // table writes the keys of a section, and after them those of the sections in it.

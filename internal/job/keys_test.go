@@ -1,6 +1,7 @@
 package job_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -50,5 +51,17 @@ func TestNullRestoresTheDefault(t *testing.T) {
 	}
 	if s := load(t, "minimal.yaml", `name="null"`); s.Name != "null" {
 		t.Errorf("in quotes it gives the name %q", s.Name)
+	}
+}
+
+func TestRenamedClasses(t *testing.T) {
+	s := load(t, "minimal.yaml", "student.renamed=[cat=Bengal, 'cat=Persian, long']")
+	if !slices.Equal(s.Student.Renamed, []string{"cat=Bengal", "cat=Persian, long"}) || s.Digest() != load(t, "minimal.yaml").Digest() {
+		t.Errorf("the pairs are %q, or they change the digest", s.Student.Renamed)
+	}
+	for value, want := range map[string]string{"[cat]": "expected OLD=NEW", "[=cat]": "expected OLD=NEW", "cat=dog": "a list of texts", "[[a]]": "value 1 is"} {
+		if _, err := job.Load("testdata/minimal.yaml", []string{"student.renamed=" + value}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", value, err)
+		}
 	}
 }

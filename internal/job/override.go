@@ -84,6 +84,7 @@ func dropSHA256(root *yaml.Node, key string) {
 	}
 	if key == "student.init" {
 		dropBelow(root, "student.origin")
+		dropBelow(root, "student.renamed")
 	}
 	if key == "teacher.model" || key == "teacher.size" {
 		dropBelow(root, "teacher.kept")

@@ -38,6 +38,8 @@ func (f Field) read(v reflect.Value, n *yaml.Node) (at *yaml.Node, message strin
 		return n, ""
 	case TypeRange, TypePair, TypeNumbers:
 		return f.readNumbers(v, n)
+	case TypeTexts:
+		return f.readTexts(v, n)
 	}
 	return n, f.readText(v, n)
 }
@@ -157,6 +159,21 @@ func (f Field) readNumbers(v reflect.Value, n *yaml.Node) (*yaml.Node, string) {
 		}
 	} else if len(values) > 0 {
 		v.Set(reflect.ValueOf(values))
+	}
+	return n, ""
+}
+
+// readTexts reads a list into a slice, which stays nil if the list is empty.
+func (f Field) readTexts(v reflect.Value, n *yaml.Node) (*yaml.Node, string) {
+	if n.Kind != yaml.SequenceNode || n.ShortTag() != "!!seq" {
+		return n, f.wrongType(n)
+	}
+	for i, c := range n.Content {
+		text := reflect.New(v.Type().Elem()).Elem()
+		if message := (Field{Type: TypeText}).readText(text, c); message != "" {
+			return c, fmt.Sprintf("value %d %s", i+1, message)
+		}
+		v.Set(reflect.Append(v, text))
 	}
 	return n, ""
 }

@@ -232,6 +232,9 @@ type Student struct {
 
 	InitSHA256 string `yaml:"init_sha256" json:"init_sha256,omitempty"` // expected hash of Init's weights file; "": any
 	Origin     string `yaml:"origin" json:"origin,omitempty"`           // checksum of the weights beside Init that the student starts from; "": Init's own
+
+	// Renamed has OLD=NEW for each class of Init that has another name now. A split class has several pairs, among them OLD=OLD if a part keeps the name.
+	Renamed []string `yaml:"renamed" json:"renamed,omitempty"`
 }
 
 // Backbone describes the student's network without its heads.

@@ -35,6 +35,7 @@ const (
 type History struct {
 	Settings   []string `json:"settings,omitempty"`   // as in wire.Record
 	Classes    []string `json:"classes,omitempty"`    // of its own training images
+	Renamed    []string `json:"renamed,omitempty"`    // as in its own job: OLD=NEW for each class of its parent that has another name now
 	Incomplete bool     `json:"incomplete,omitempty"` // it has also learned images of which there is no record
 	Images     Images   `json:"images"`               // as they were packed, the larger files that some were made from, and known copies
 
@@ -200,7 +201,7 @@ func recall(ctx context.Context, run storage.Bucket, record *wire.Record, p Prov
 
 // inherit returns what a run's student has from its ancestors. A history that cannot be read never fails a run, but leaves the new one incomplete.
 func inherit(ctx context.Context, run storage.Bucket, record *wire.Record, generations int) (History, error) {
-	h, models := History{}, map[string]string{wire.InitFolder: record.Spec.Student.Init}
+	h, models := History{Renamed: record.Spec.Student.Renamed}, map[string]string{wire.InitFolder: record.Spec.Student.Init}
 	if record.Settings != nil {
 		h.Settings = slices.Clone(*record.Settings)
 	}

@@ -99,10 +99,14 @@ func TestOfJobHasTheAncestors(t *testing.T) {
 	want := oldRun(t, start, start, "", 0).With(oldRun(t, teacher, teacher, "", 10))
 	spec := &job.Spec{Teacher: &job.Teacher{Model: system.FileURL(filepath.Join(teacher, "student"))}}
 	spec.Student.Init = system.FileURL(filepath.Join(start, "student", "model.safetensors"))
+	spec.Student.Renamed = []string{"cat=Bengal", "cat=Persian"}
 	train := pack(t, filepath.Join(root, "train"), 20)
 	h := must(learned.OfJob(t.Context(), mem.New(), spec, train))
 	if want = want.With(learned.NewImages(must(train.Sums(t.Context())))); !slices.Equal(h.Images, want) || h.Incomplete || len(h.Classes) != 1 {
 		t.Errorf("the history is %+v, want the images %v", h, want)
+	}
+	if !slices.Equal(h.Renamed, spec.Student.Renamed) {
+		t.Errorf("the renamed classes are %q", h.Renamed)
 	}
 }
 
