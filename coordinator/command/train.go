@@ -182,7 +182,8 @@ func choices(cmd *cobra.Command) (words []string) {
 		"json", "verbose", "page", "workers", "worker-binary",
 		"run", "priority", "keep-cancelled", "coordinator", "token", "token-file", "tls-cert", "tls-key", "tls-ca", "patience",
 		"labels", "unlabelled", "site", // compared by the images that they give
-		"set", // compared by the run
+		"set",     // compared by the run
+		"exactly", // compared by the student that it chooses
 	}
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
 		value := f.Value.String()

@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"pupil/coordinator/plan"
+	"pupil/coordinator/plan/lineage"
 	"pupil/coordinator/run/project"
 	"pupil/internal/base/interrupt"
 	"pupil/internal/cli/config"
@@ -21,6 +23,7 @@ import (
 
 func updateCommand() *cobra.Command {
 	var update plan.Update
+	var exactly bool
 	f := newTrainFlags()
 	cmd := &cobra.Command{
 		Use:   "update JOB [IMAGES [FOLDER]]",
@@ -29,21 +32,24 @@ func updateCommand() *cobra.Command {
 			"class. The student keeps its size, its preprocessing and the order of its classes. Nothing in JOB is changed.\n" +
 			"For a new class, it trains the student afresh, with the teacher's features that it has already.\n\n" +
 			"JOB is a folder of `pupil train`, `init` or `run`, or a student. The new student goes into FOLDER. Without\n" +
-			"FOLDER, updates go into JOB-2, JOB-3 and so on, and each continues the one before it.\n\n" +
+			"FOLDER, updates go into JOB-2, JOB-3 and so on, and each continues the last one that its comparison did not\n" +
+			"reject. With --exactly, or if JOB is a symbolic link to a model, the update continues that very student.\n\n" +
 			"IMAGES are laid out as for `pupil train`. They may be only the new ones, or the whole grown collection: old\n" +
 			"images are recognised by their content, and take the label that they have now. Held-out images stay held out.\n" +
 			"The old images come from the job's own copy or, if that is gone, from the few exemplars that its run has kept.\n\n" +
 			"With --unlabelled or --site, IMAGES may be left out. A cascade's folder of --keep-unsure (see pupil predict) has the\n" +
 			"teacher's features of its images, so they are not computed again. Without IMAGES, any labels that you gave them in\n" +
 			"the studio count.\n\n" +
-			"After Ctrl-C or a crash, the same command continues.\n\n" +
-			"Exit codes: 0 the student is finished, 1 training failed or was stopped, 2 usage error, 5 the model misses --min-accuracy.",
+			"If nothing is new, no student is made. After Ctrl-C or a crash, the same command continues.\n\n" +
+			"Exit codes: 0 the student is finished or nothing is new, 1 training failed or was stopped, 2 usage error, 5 the model\n" +
+			"misses --min-accuracy.",
 		Example: "  pupil update flowers more-photos/\n" +
 			"  pupil predict flowers-2/student new/\n\n" +
 			"  pupil update flowers few/ spring --unlabelled many/ --minutes 10\n" +
 			"  pupil update flowers --unlabelled unsure/ --minutes 10\n" +
 			"  pupil update flowers --site greenhouse/\n" +
 			"  pupil update flowers photos/ --replace\n" +
+			"  pupil update flowers-2 more-photos/ --exactly\n" +
 			"  pupil update flowers more-photos/ --for-cluster\n" +
 			"  pupil update flowers s3://bucket/more-photos --for-cluster",
 		Args: func(cmd *cobra.Command, args []string) error {
@@ -63,7 +69,8 @@ func updateCommand() *cobra.Command {
 				return err
 			}
 			c.Pictures, c.Unlabelled = cmp.Or(unsure.Sorted(c.Pictures), c.Pictures), cmp.Or(unsure.Sorted(c.Unlabelled), c.Unlabelled)
-			return f.update(cmd, c)
+			_, err = f.update(cmd, c, exactly)
+			return err
 		},
 	}
 	flags, c := cmd.Flags(), &f.job.given
@@ -74,6 +81,7 @@ func updateCommand() *cobra.Command {
 	flags.StringSliceVar(&c.Classes, "classes", nil, "comma-separated names of new classes, for a student that was trained from class names")
 	flags.StringSliceVar(&c.Rename, "rename", nil, "read a label of IMAGES as another class: LABEL=CLASS, comma-separated (default: capitals and Label Studio's aliases are recognised)")
 	flags.BoolVar(&update.Replace, "replace", false, "IMAGES are the whole collection: drop the old images and classes that it lacks")
+	flags.BoolVar(&exactly, "exactly", false, "continue JOB's own student, even if it has later updates")
 	f.add(cmd)
 	return cmd
 }
@@ -89,27 +97,51 @@ func onlyUnlabelled(c *plan.Config) error {
 	return nil
 }
 
-// update finds the student to continue, and trains its successor here or on a cluster.
-func (f *trainFlags) update(cmd *cobra.Command, c plan.Config) error {
+// update finds the student to continue, and trains its successor here or on a cluster. It returns the successor's folder, or "" if nothing is new.
+func (f *trainFlags) update(cmd *cobra.Command, c plan.Config, exactly bool) (folder string, err error) {
 	ctx, stop := interrupt.Context(cmd.Context())
 	defer stop()
 	if f.machine.cluster {
 		client, err := f.machine.client.open()
 		if err != nil {
-			return err
+			return "", err
 		}
 		defer client.Close()
 		f.planned = remoteOf(cmd, client).PrepareUpdate(ctx, &c)
 		defer f.planned()
 	}
-	c, err := project.Continue(ctx, c, choices(cmd))
+	c, err = project.Continue(ctx, c, choices(cmd), exactly)
 	if ctx.Err() != nil {
-		return errors.New("interrupted; nothing was written")
+		return "", errors.New("interrupted; nothing was written")
 	} else if err != nil {
-		return config.Usage(err)
+		return "", config.Usage(err)
 	}
 	stop()
-	return f.start(cmd, c)
+	err = f.start(cmd, c)
+	if nothing, ok := errors.AsType[*plan.NothingNew](err); ok {
+		return "", f.printNothingNew(cmd, nothing)
+	}
+	return c.Folder, err
+}
+
+// printNothingNew names the student that stays. Its folders are absolute in the JSON, as they are in a run's summary.
+func (f *trainFlags) printNothingNew(cmd *cobra.Command, n *plan.NothingNew) error {
+	sentence := fmt.Sprintf("Nothing is new: %v.\n", n)
+	if !f.run.json {
+		_, err := io.WriteString(cmd.OutOrStdout(), sentence)
+		return err
+	}
+	fmt.Fprint(cmd.ErrOrStderr(), sentence)
+	student, err := filepath.Abs(n.Student)
+	if err != nil {
+		return err
+	}
+	return printJSON(cmd.OutOrStdout(), struct {
+		NothingNew bool   `json:"nothing_new"`
+		Folder     string `json:"folder"`
+		Student    string `json:"student"`
+		Known      int    `json:"known"`
+	}{true, lineage.Home(student), student, n.Known})
 }
 
 // printChanges says what an update changes; nil: the job is none.

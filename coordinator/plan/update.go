@@ -28,7 +28,34 @@ type Update struct {
 	Replace bool   // Config.Pictures has all images: other old ones are dropped, and so are their classes
 	Views   int    // Changes.Views, if From is itself an update
 
+	Rejected   bool     // From's own comparison has advised against it
+	PassedOver []Passed // the updates after From
+
 	Renamed map[string]string // the new names of old classes; nil: they are found from the images
+}
+
+// Passed is an update that another does not build on.
+type Passed struct {
+	Folder   string `json:"folder"`
+	Rejected bool   `json:"rejected"` // by its comparison
+}
+
+// heading says which student the update continues.
+func (u *Update) heading(student string) string {
+	line := "updating " + student
+	if u.Rejected {
+		line += ", which its comparison rejected"
+	}
+	var passed []string
+	for _, p := range u.PassedOver {
+		if passed = append(passed, p.Folder); p.Rejected {
+			passed[len(passed)-1] += " (rejected by its comparison)"
+		}
+	}
+	if len(passed) > 0 {
+		line += fmt.Sprintf("; passing over %s, whose new images are not in it", some(passed))
+	}
+	return line
 }
 
 // Changes is what an update changes.
@@ -46,6 +73,8 @@ type Changes struct {
 
 	Renamed map[string]string `json:"renamed_classes,omitempty"` // the new names of old classes
 	Afresh  bool              `json:"afresh,omitempty"`          // the student starts from the weights that the first run started from
+
+	PassedOver []Passed `json:"passed_over,omitempty"` // as in Update
 }
 
 // unlimited is the minutes of an update whose length is set by its images.
@@ -121,7 +150,7 @@ func (v *surveyor) readUpdate(ctx context.Context) (err error) {
 		return err
 	}
 	u, p := v.update, v.update.parent
-	v.notice("updating " + p.Student)
+	v.notice(v.Update.heading(p.Student))
 	if err := v.checkOldFile(); err != nil {
 		return err
 	}
@@ -133,7 +162,7 @@ func (v *surveyor) readUpdate(ctx context.Context) (err error) {
 	} else if p.Extractor() {
 		v.notice("the student is a feature extractor, so the images' labels are ignored; to give it classes, use pupil train --start-from")
 	}
-	u.changes = Changes{From: p.Student, Parent: p.Config.Provenance.Weights, Views: v.firstViews()}
+	u.changes = Changes{From: p.Student, Parent: p.Config.Provenance.Weights, Views: v.firstViews(), PassedOver: v.Update.PassedOver}
 	if err := v.inheritNames(); err != nil {
 		return usage.Mark(err)
 	}

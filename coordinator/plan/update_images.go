@@ -55,17 +55,17 @@ func (v *surveyor) readNewImages(ctx context.Context) error {
 func (v *surveyor) openUpdate(ctx context.Context) (parts dataset.Parts, more *dataset.Source, err error) {
 	more = new(dataset.Source)
 	copies, err := v.openCopies(ctx, nil, func() (err error) {
-		if v.Pictures == "" { // there are only sites
-			parts = dataset.Parts{{Place: location.Redact(v.Sites[0]), Task: v.task}}
+		if v.Pictures == "" || !v.Update.Replace && holdsNothing(v.Pictures) {
+			parts = dataset.Parts{{Place: location.Redact(cmp.Or(append([]string{v.Pictures}, v.Sites...)...)), Task: v.task}}
 		} else if parts, err = v.openLabelled(ctx); err != nil {
 			return err
 		}
-		if v.Unlabelled != "" {
+		if v.Unlabelled != "" && !holdsNothing(v.Unlabelled) {
 			more, err = v.openUnlabelled(ctx)
 		}
 		return err
 	})
-	if parts = append(parts, copies...); err == nil {
+	if parts = append(parts, copies...); err == nil && len(v.sources) > 0 {
 		err = v.recogniseClasses(parts)
 	}
 	if err == nil && len(v.Sites) > 0 {
@@ -103,9 +103,7 @@ func (v *surveyor) merge(ctx context.Context, parts dataset.Parts, more *dataset
 		measures := i > 0 && s != more
 		partition.Relabel(s, classes)
 		if !measures || !replace { // a whole new set brings its own test split
-			bar := v.Progress("looking for new images", "images")
-			err = old.Absorb(ctx, s, bar.Set)
-			bar.Close()
+			err = v.absorb(ctx, old, s)
 		}
 		if err != nil {
 			return nil, err
@@ -171,8 +169,8 @@ func (v *surveyor) alignAnnotations(had []string, old *lineage.Merge, parts data
 // checkUpdate refuses an update that changes nothing or would forget a class, and warns of what it cannot know.
 func (v *surveyor) checkUpdate(old *lineage.Merge, fresh *dataset.Source) error {
 	p, c := v.update.parent, &v.update.changes
-	if c.New+c.Relabelled+c.Removed+len(c.Added)+len(c.Renamed) == 0 && v.budget.open() {
-		return fmt.Errorf("nothing is new: %s already has these %s and their labels; to train it further anyway, give --minutes", p.Student, plural.Count(c.Known, "image"))
+	if c.New+c.Relabelled+c.Removed+len(c.Added)+len(c.Renamed) == 0 && (v.budget.open() || len(v.sources) == 0) {
+		return &NothingNew{Student: p.Student, Known: c.Known}
 	}
 	if len(fresh.Classes) == 0 && len(c.Dropped) > 0 {
 		return errors.New("--replace would drop every class, because the images have no labels; leave it out")

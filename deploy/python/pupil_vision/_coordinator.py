@@ -119,6 +119,8 @@ class Update(TypedDict, total=False):
     "coordinator address, http(s)://host:port; a comma-separated list is tried in order. Unless a coordinator responds at the default, the cluster of coordinator login or serve --public-host is used, with its token and CA"
     cores: int
     "cores for the training steps"
+    exactly: bool
+    "continue JOB's own student, even if it has later updates"
     for_cluster: bool
     "train on the cluster at --coordinator, and download the student"
     groups: Text

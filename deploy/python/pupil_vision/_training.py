@@ -27,6 +27,8 @@ class Run:
     findings: list[str] = field(repr=False)
     summary: dict[str, Any] = field(repr=False)
     """All of summary.json."""
+    nothing_new: bool = False
+    """An update had nothing to learn. The folder and the student are then the old ones, without a score."""
 
     def _repr_html_(self) -> str:
         sheet, caption = (self.summary.get("verdict") or {}).get("mistakes", ""), "\n".join([self.student, *self.findings])
@@ -41,7 +43,7 @@ def finished(summary: dict[str, Any]) -> Run:
     score = summary.get("score") or {"name": "accuracy", "value": accuracy, "images": accuracy is not None}
     measure, value = (score["name"], score["value"]) if score["images"] else (None, None)
     best, findings = (summary.get("choice") or {}).get("folder"), (summary.get("verdict") or {}).get("findings")
-    return Run(summary["folder"], summary["student"], best, measure, value, findings or [], summary)
+    return Run(summary["folder"], summary["student"], best, measure, value, findings or [], summary, summary.get("nothing_new", False))
 
 
 def train(images: Text, folder: Text, **keywords: Unpack[Train]) -> Run:
@@ -50,7 +52,7 @@ def train(images: Text, folder: Text, **keywords: Unpack[Train]) -> Run:
 
 
 def update(job: Text | Run, images: Text | None = None, folder: Text | None = None, **keywords: Unpack[Update]) -> Run:
-    """Teaches a finished student more images or classes, as pupil update does. The old one stays as it is."""
+    """Teaches a finished student more images or classes, as pupil update does. The old one stays as it is, and is returned if nothing is new."""
     if folder is not None and images is None:
         raise TypeError("a folder can only be given with images")
     paths = [path for path in (job.folder if isinstance(job, Run) else job, images, folder) if path is not None]

@@ -66,6 +66,10 @@ def test_an_interrupt_saves_and_the_same_call_continues(photos, tmp_path, capsys
     assert (run.student, run.measure, run.summary["steps"]) == (str(folder / "student"), "accuracy", 150) and run.score > 0.6
     assert run.findings[0][:20] in run._repr_html_()
 
+    (tmp_path / "week").mkdir()
+    same = pupil.update(run, tmp_path / "week")
+    assert same.nothing_new and not run.nothing_new and (same.folder, same.student) == (run.folder, run.student)
+
     newer = pupil.update(run, photos, tmp_path / "newer", teacher="none", minutes=0.1, set={"epochs": 0, "steps": 5})
     with pupil.load(newer) as model:
         assert model.classes == ["Bag", "Sneaker", "Trouser"]

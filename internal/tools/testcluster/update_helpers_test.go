@@ -24,7 +24,8 @@ type updater struct {
 
 type updated struct {
 	evaluate.Summary
-	Init plan.Result
+	Init       plan.Result
+	NothingNew bool `json:"nothing_new"`
 }
 
 func (u updater) path(name string) string { return filepath.Join(u.folder, name) }

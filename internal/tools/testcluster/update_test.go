@@ -28,7 +28,6 @@ func TestUpdate(t *testing.T) {
 	u.move("few/train/8", "bags/8")
 	first := u.do("train few/train old --teacher none" + tinyStudent)
 	u.move("old", "shop")
-	u.refuse("update shop few/train", "nothing is new: .* 320 images")
 	u.refuse("update shop trousers shop", "never replaces")
 	u.refuse("update trousers shop", "give the folder of a job or a run first")
 
