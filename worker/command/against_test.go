@@ -18,17 +18,18 @@ import (
 	"pupil/worker/evaluation"
 )
 
-// against compares two models, and checks that the command fails exactly if the new one is worse.
+// against compares two models, and checks that the command succeeds exactly if the new one is to be shipped.
 func against(t *testing.T, updated, old, images string, flags ...string) (r evaluation.Compared) {
 	t.Helper()
 	cmd := evalCommand()
 	cmd.SilenceUsage = true
 	text, _, err := perform(cmd, nil, append(flags, updated, "--against", old, "--test", images, "--json")...)
-	if err != nil && !errors.Is(err, config.ErrWorse) {
+	if text == "" {
 		t.Fatal(err)
 	}
-	if testfile.JSON(t, []byte(text), &r); (r.Verdict == comparison.Worse) != (err != nil) {
-		t.Errorf("the verdict is %s, and the error %v", r.Verdict, err)
+	want := map[string]error{comparison.Keep: config.ErrKeep, comparison.Unknown: config.ErrUnjudged}
+	if testfile.JSON(t, []byte(text), &r); !errors.Is(err, want[r.Decision]) || strings.HasPrefix(r.Advice, "Ship ") != (err == nil) {
+		t.Errorf("the decision is %s, and the error %v: %s", r.Decision, err, r.Advice)
 	}
 	return r
 }
@@ -49,7 +50,7 @@ func TestAgainstStopsAWorseModel(t *testing.T) {
 	swapped, images, page := renamed(t, teacher, "Bag", "Sneaker", "Sneaker", "Bag"), clothes(t, 0, 10, "Bag", "Sneaker", "Coat"), filepath.Join(t.TempDir(), "r.html")
 	r := against(t, swapped, teacher, images, "--html", page)
 	bags, _ := flagged(t, "Bag", teacher, images)
-	if c := r.Classes[1]; r.Verdict != comparison.Worse || r.Images != 30 || c.Class != "Bag" || c.Old != bags || c.New != 0 || r.Advice != "Keep "+teacher+"." {
+	if c := r.Classes[1]; r.Verdict != comparison.Worse || r.Images != 30 || c.Class != "Bag" || c.Old != bags || c.New != 0 || r.Decision != comparison.Keep {
 		t.Errorf("%+v%s", r, r.Text())
 	}
 	if r.Old.Megabytes != r.New.Megabytes || r.Old.Megabytes == 0 || r.New.Milliseconds != r.Old.Milliseconds || len(r.Changes) != r.Changed {
@@ -58,12 +59,22 @@ func TestAgainstStopsAWorseModel(t *testing.T) {
 	if html := read(t, page); bytes.Count(html, []byte("<img")) != r.Changed || !bytes.Contains(html, []byte("Bag → Sneaker")) {
 		t.Errorf("%d images have changed:\n%.4000s", r.Changed, html)
 	}
-	for want, pair := range map[int][2]string{config.ExitWorse: {swapped, teacher}, config.ExitDone: {teacher, swapped}} {
-		if code, messages := exits(t, "eval", pair[0], "--against", pair[1], "--test", images); code != want {
-			t.Errorf("the exit code is %d, want %d: %s", code, want, messages)
+	better := []string{teacher, "--against", swapped, "--test", images, "--assume=intended"} // The images lack seven of the classes.
+	for _, c := range []struct {
+		code int
+		args []string
+	}{
+		{config.ExitKeep, []string{swapped, "--against", teacher, "--test", images}},
+		{config.ExitDone, []string{swapped, "--against", teacher, "--test", images, "--assume=intended", "--max-loss=100"}},
+		{config.ExitUnjudged, better[:5]},
+		{config.ExitDone, better},
+		{config.ExitKeep, append(better, "--min-accuracy=0.99")},
+	} {
+		if code, messages := exits(t, append([]string{"eval"}, c.args...)...); code != c.code {
+			t.Errorf("%v: the exit code is %d, want %d: %s", c.args, code, c.code, messages)
 		}
 	}
-	hasAll(t, printed(t, evalCommand(), teacher, "--against", swapped, "--test", images), "(time per image)", "(size)", "The new model is better", "Ship ")
+	hasAll(t, printed(t, evalCommand(), better...), "(time per image)", "(size)", "The new model is better", "Ship ")
 	if same := against(t, testcascade.Write(t, teacher, 1), teacher, images); same.New.Megabytes <= same.Old.Megabytes {
 		t.Errorf("a cascade's size lacks its teacher: %+v", same)
 	}
@@ -86,6 +97,28 @@ func TestAgainstMatchesClassesByName(t *testing.T) {
 	}
 	if r := against(t, renamed(t, teacher, "Bag", "BAG"), teacher, clothes(t, 0, 4, "Bag", "Coat")); r.Changed != 0 || r.Images != 8 {
 		t.Errorf("in capitals:%s", r.Text())
+	}
+}
+
+// The old model calls shirts and coats tops. The new one tells them apart, and may have mixed up two other classes.
+func TestAgainstAfterASplitOrMerge(t *testing.T) {
+	t.Parallel()
+	fine := clothes(t, 0, 6, "Shirt", "Coat", "Bag", "Sneaker")
+	split, whole := copied(t), copied(t)
+	succeeds(t, fails(fitHeadCommand(), split, fine, "--c", "1"))
+	for _, class := range []string{"Shirt", "Coat"} {
+		succeeds(t, os.CopyFS(filepath.Join(fine, "Top", class), os.DirFS(filepath.Join(fine, class))))
+		succeeds(t, os.RemoveAll(filepath.Join(fine, class)))
+	}
+	succeeds(t, fails(fitHeadCommand(), whole, fine, "--c", "1", "--labels", "folders"))
+	images := clothes(t, 6, 20, "Shirt", "Coat", "Bag", "Sneaker")
+	failsWith(t, fails(evalCommand(), split, "--against", whole, "--test", images), "each part of a split")
+	r := against(t, split, whole, images, "--rename", "Top=Shirt", "--rename", "Top=Coat")
+	if len(r.Classes) != 3 || len(r.Parts) != 2 || r.Known != nil || r.Images != 80 || r.All.Old < 0.9 || r.All.New < 0.9 {
+		t.Errorf("after the split:%s", r.Text())
+	}
+	if back := against(t, whole, split, images, "--rename", "Shirt=Top", "--rename", "Coat=Top"); back.All.Old != r.All.New || back.All.New != r.All.Old {
+		t.Errorf("after the merge:%s", back.Text())
 	}
 }
 
@@ -162,14 +195,18 @@ func TestEvalAtARecall(t *testing.T) {
 			t.Errorf("%v: predict finds %v with %v false alarms, and eval %+v", flags, recall, alarms, r.Recalls)
 		}
 	}
-	failsWith(t, fails(evalCommand(), plain, "--against", careful, "--test", images), "unless you pass --min-recall none")
-	if r := against(t, careful, plain, images); r.Verdict != comparison.Worse || r.Recalls[0].Recall.New <= r.Recalls[0].Recall.Old {
-		t.Errorf("an old model that nearly has the recall, with far fewer false alarms:%s", r.Text())
+	for _, pair := range [][2]string{{plain, careful}, {careful, plain}} {
+		if r := against(t, pair[0], pair[1], images); r.Decision != comparison.Unknown || r.Recalls != nil || !strings.Contains(r.Reason, "the recalls differ") {
+			t.Error(r.Text())
+		}
+	}
+	if r := against(t, careful, careful, images, "--min-recall=Shirt=0.5"); r.Recalls[0].Wanted != 0.5 || !strings.Contains(r.Reason, "without this --min-recall") {
+		t.Error(r.Text())
 	}
 	if r := against(t, careful, careful, images); r.Lead.Measure != comparison.FalseAlarms || r.Lead.New != r.Recalls[0].FalseAlarms.Old {
 		t.Error(r.Text())
 	}
-	if r := against(t, careful, plain, images, "--min-recall=none"); r.Recalls != nil {
+	if r := against(t, plain, careful, images, "--min-recall=none", "--assume=intended"); r.Recalls != nil || r.Decision != comparison.Ship {
 		t.Error(r.Text())
 	}
 	failsWith(t, fails(evalCommand(), plain, "--against", plain, "--test", images, "--min-recall=Shirt=0.9"), "run pupil calibrate")
@@ -186,7 +223,8 @@ func TestAgainstRefuses(t *testing.T) {
 		"--full is for measuring":   {"--against", teacher, "--test", images, "--full"},
 		"--write is for a run":      {"--test", images, "--write"},
 		"--rename takes OLD=NEW":    {"--against", teacher, "--test", images, "--rename", "Hat=Bag"},
-		"merged classes":            {"--against", teacher, "--test", images, "--rename", "Coat=Bag"},
+		"--max-loss is for a comp":  {"--test", images, "--max-loss=2"},
+		"give percentage points":    {"--against", teacher, "--test", images, "--max-loss=NaN"},
 		"matches no path":           {"--against", teacher, "--test", images, "--groups", "(patient)"},
 		`"Hat"`:                     {"--against", teacher, "--test", images, "--min-recall", "Hat=0.9"},
 		"4 images without a label.": {"--against", teacher, "--test", images, "--labels", "none"},

@@ -18,7 +18,6 @@ import (
 	"pupil/internal/job"
 	"pupil/internal/learn/confidence"
 	"pupil/internal/model/inference"
-	"pupil/internal/task/comparison"
 	"pupil/worker/evaluation"
 )
 
@@ -47,9 +46,10 @@ func evalCommand() *cobra.Command {
 			"it measures any model on your own labelled images instead. For two classes it also gives the AUC.\n\n" +
 			"With --against, it compares the model with an old one on the --test images that neither has learned, and says which\n" +
 			"to ship. It prints each class, the difference with its 95% margin, the time per image and the size. Uneven classes\n" +
-			"are judged by their mean recall. Networks without a classifier are compared by how well they tell identities apart.\n\n" +
+			"are judged by their mean recall. Networks without a classifier are compared by how well they tell identities apart.\n" +
+			"The advice is to ship only if the images show that the new model has lost no more than --max-loss.\n\n" +
 			"With --min-recall, or for a model that has one, eval gives the recall that is reached and the false alarms. These\n" +
-			"then lead a comparison, in which a model that clearly misses the recall is worse.\n\n" +
+			"then lead a comparison, in which both models must have the same recall.\n\n" +
 			"For a network without a classifier, eval reports how well its features separate the classes. The full evaluation\n" +
 			"has k-NN for several k, a linear probe, retrieval, pair verification, clustering, and robustness to rotation,\n" +
 			"occlusion and brightness at five strengths. Such a network gets it with --html, or with --train and --test. A\n" +
@@ -57,12 +57,13 @@ func evalCommand() *cobra.Command {
 			"--html writes a self-contained report with the score, the weakest classes and the worst mistakes. For two classes\n" +
 			"it draws recall against false alarms. With --against, it shows the images whose answers have changed.\n\n" +
 			"--train and --test take labelled images as paths or URLs. Of a dataset with splits, each takes its own.\n" + layoutsHelp + cacheHelp + "\n\n" +
-			"Exit codes: 0 the model was measured and is not clearly worse than that of --against, 4 it is clearly worse,\n" +
-			"5 it misses --min-accuracy, 1 the evaluation failed, 2 usage error.",
+			"Exit codes: 0 the model was measured, and with --against it may be shipped; 4 keep the old model; 6 the comparison\n" +
+			"cannot judge; 5 the model of --best misses --min-accuracy; 1 the evaluation failed; 2 usage error.",
 		Example: "  pupil eval flowers --html report.html\n" +
 			"  pupil eval flowers --test new-photos/ --json\n" +
 			"  pupil eval flowers-2 --against flowers --test new-photos/ --html changes.html\n" +
-			"  pupil eval parts-2 --against parts --test new-parts/ --min-recall defective=0.98\n" +
+			"  pupil eval flowers-2 --against flowers --test new-photos/ --max-loss 3 --min-accuracy 0.9\n" +
+			"  pupil eval parts --test new-parts/ --min-recall defective=0.98\n" +
 			"  pupil eval flowers --best --max-ms 100\n" +
 			"  pupil eval flowers --best --min-accuracy 0.9\n" +
 			"  pupil eval flowers/student --train photos/ --test held-out/ --teacher models/resnet50 --full",
@@ -82,10 +83,12 @@ func evalCommand() *cobra.Command {
 	f.StringVar(&j.html, "html", "", "write an HTML report to this file: accuracy, weakest classes, mistakes and all other results")
 	f.StringArrayVar(&j.train, "train", nil, "labelled images to fit the classifiers on (repeatable)")
 	f.StringArrayVar(&j.test, "test", nil, "labelled images to evaluate on (repeatable)")
-	f.StringVar(&j.against, "against", "", "old model to compare with on the --test images; the exit code is 4 if the new one is clearly worse")
+	f.StringVar(&j.against, "against", "", "old model to compare with on the --test images; the exit code is 0 only if the new one may be shipped")
 	f.StringVar(&j.trial.Groups, "groups", "", "count the --test images of one patient, part or day as a group, and leave out the groups that were learned:\n"+
 		"a column of a table, a regular expression on the path with the group in parentheses, or none (default: as in training)")
-	f.StringArrayVar(&j.trial.Rename, "rename", nil, "with --against, a class that the new model calls differently: OLD=NEW (repeatable)")
+	f.StringArrayVar(&j.trial.Rename, "rename", nil, "with --against, a class that the new model calls differently: OLD=NEW; repeat it for each part of a split or a merge\n"+
+		"(default: as pupil update has recorded)")
+	config.MaxLossFlag(f, &j.trial.MaxLoss, "with --against")
 	f.BoolVar(&j.trial.Identities, "identities", false, "with --against, compare the features as a gallery uses them: each image gets the label of the nearest other\n"+
 		"(default: if a model has no classifier)")
 	f.StringVar(&j.jobFile, "job", "", "job file with the current location of the RUN's images and teacher, if they have moved")
@@ -94,9 +97,9 @@ func evalCommand() *cobra.Command {
 		"within a point of the most accurate")
 	f.Float64Var(&j.best.MaxMS, "max-ms", 0, "with --best, the mean milliseconds that the model may take per image, on one core of this machine (default: the run's own)")
 	f.Float64Var(&j.best.MaxMB, "max-mb", 0, "with --best, the megabytes that its weights may take (default: the run's own)")
-	config.MinAccuracyFlag(f, &j.best.MinAccuracy, "with --best, take")
+	config.MinAccuracyFlag(f, &j.best.MinAccuracy, "with --against, the least that the new model must score;\nwith --best, take")
 	teacherShareFlag(f)
-	config.AddMinRecall(f, &j.minRecall, "the model's own, or else that of --against")
+	config.AddMinRecall(f, &j.minRecall, "the model's own")
 	return cmd
 }
 
@@ -180,8 +183,8 @@ func (j *evalRequest) checkBest() error {
 		return config.Usagef("--max-ms is %g and --max-mb is %g; each must be above 0, or 0 for no limit", v.MaxMS, v.MaxMB)
 	case v.Best == "" && v.MaxMS+v.MaxMB > 0:
 		return config.Usagef("--max-ms and --max-mb bound the model of --best; add that, or leave them out")
-	case v.Best == "" && v.MinAccuracy > 0:
-		return config.Usagef("--min-accuracy chooses the model of --best; add that, or leave it out")
+	case v.Best == "" && v.MinAccuracy > 0 && j.against == "":
+		return config.Usagef("--min-accuracy chooses the model of --best, or is a floor for --against; add one of these, or leave it out")
 	case v.Best != "" && (j.full || j.html != "" || len(j.train)+len(j.test) > 0):
 		return config.Usagef("--best chooses by a run's own held-out images; leave out --full, --html, --train and --test")
 	}
@@ -191,7 +194,7 @@ func (j *evalRequest) checkBest() error {
 // checkTest refuses flags that do not suit the images that were given.
 func (j *evalRequest) checkTest(cmd *cobra.Command) error {
 	ofRun, ofFeatures := changed(cmd, "write", "brief", "job"), changed(cmd, "full", "corruptions", "teacher")
-	switch ofPair, alone := changed(cmd, "rename", "identities"), j.test != nil && j.train == nil; {
+	switch ofPair, alone := changed(cmd, "rename", "identities", "max-loss"), j.test != nil && j.train == nil; {
 	case slices.Contains(j.test, "-"):
 		return config.Usagef("--test cannot be standard input; give a folder or an archive")
 	case cmd.Flags().Changed("against") && (j.against == "" || !alone):
@@ -223,11 +226,12 @@ func (j *evalRequest) try(cmd *cobra.Command, from string) error {
 	if err != nil {
 		return fmt.Errorf("--against: %w", err)
 	}
+	j.trial.MinAccuracy, j.trial.Flags = j.best.MinAccuracy, changed(cmd, "size", "int8", "teacher-share")
 	r, err := j.trial.Compare(cmd.Context(), evaluation.Entrant{Name: j.against, Model: old}, evaluation.Entrant{Name: from, Model: m}, j.test)
-	if err == nil && r.Verdict == comparison.Worse {
-		return config.ErrWorse
+	if err != nil {
+		return err
 	}
-	return err
+	return config.Decided(r.Decision)
 }
 
 func (j *evalRequest) evaluate(cmd *cobra.Command, run *evaluate.Run, from string) error {

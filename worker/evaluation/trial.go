@@ -30,15 +30,19 @@ type Trial struct {
 	inference.Choice
 
 	Groups     string   // see dataset.Parts.UseGroups; "": as in the models' training
-	Rename     []string // OLD=NEW for each class that the new model calls differently
+	Rename     []string // OLD=NEW for each class that the new model calls differently, or has split or merged
 	Identities bool     // the models' features are compared, even if both have classifiers
 	HTML       string   // file for the result as a page; "": none
 	JSON       bool
 
 	// Of a comparison:
-	renames partition.Renames  // of the old model's classes
-	recalls confidence.Recalls // that both models are held to
-	proviso string             // see Compared.advice
+	MaxLoss     *float64 // see comparison.Bar
+	MinAccuracy float64
+	Flags       []string // the names of those that make the new model answer otherwise than it is stored
+
+	renames    partition.Renames     // of the old model's classes
+	regrouping []comparison.Renaming // of those that were split or merged
+	obstacle   string                // see comparison.Bar
 }
 
 // Entrant is a model in a Trial.

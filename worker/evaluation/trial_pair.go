@@ -11,16 +11,13 @@ import (
 
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
-	"pupil/internal/base/subset"
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
-	"pupil/internal/data/assume"
-	"pupil/internal/data/partition"
+	"pupil/internal/data/target"
 	"pupil/internal/evaluate"
 	"pupil/internal/learn/confidence"
 	"pupil/internal/model"
 	"pupil/internal/model/inference"
-	"pupil/internal/task"
 	"pupil/internal/task/comparison"
 	"pupil/internal/teach/dryrun"
 	"pupil/worker/evaluation/report"
@@ -72,22 +69,24 @@ func (t *Trial) Compare(ctx context.Context, old, updated Entrant, args []string
 		if err := t.answer(ctx, e, test); err != nil {
 			return nil, fmt.Errorf("%s: %w", e.Name, err)
 		}
-		e.side.Recalls = t.recalls
 	}
+	comparison.Regroup(old.side, updated.side, t.regrouping)
 	r := &Compared{Table: comparison.Of(old.side, updated.side), Identities: updated.predictor == nil, Changes: []Change{}, LeftOut: test.LeftOut}
 	if r.Table == nil && r.Identities {
 		return nil, usage.Errorf("no class of the test images has two different ones in different groups, so none can be identified; give more of each to --test")
 	} else if r.Table == nil {
 		return nil, usage.Errorf("the labels of the test images measure nothing that the models know; give others to --test")
 	}
-	t.noteUnmeasured(t.recalls, len(r.Recalls))
 	if r.Old, r.New, err = costs(&old, &updated); err != nil {
 		return nil, err
 	}
 	for _, c := range comparison.Changes(old.side, updated.side) {
 		r.Changes = append(r.Changes, Change{c.Name, c.New.Label, c.Old.Answer, c.New.Answer, c.Gain()})
 	}
-	r.Advice = r.advice(t.proviso)
+	r.Decide(t.bar(r))
+	if r.Advice = r.Advise(old.Name, updated.Name); r.Decision == comparison.Ship && len(t.Flags) > 0 {
+		r.Advice += " That holds only with the same --" + strings.Join(t.Flags, " and --") + "."
+	}
 	return r, t.print(r, r.text(), func() (report.Page, error) {
 		page := r.page()
 		page.Curves = []report.Curve{{Name: "old", Curve: old.side.Curve()}, {Name: "new", Curve: updated.side.Curve()}}
@@ -116,80 +115,39 @@ func (t *Trial) openPair(ctx context.Context, old, updated *Entrant) (err error)
 	if was, is := old.predictor.Task().Name(), updated.predictor.Task().Name(); was != is {
 		return usage.Errorf("the task of %s is %s, but that of %s is %s; only models for the same task can be compared", updated.Name, is, old.Name, was)
 	}
-	if err := t.rename(old, updated.predictor.Classifier.Classes); err != nil {
+	if t.MinAccuracy > 0 && updated.predictor.Task().Name() == target.Number {
+		return usage.Errorf("--min-accuracy is a share, and a number is judged by its error; leave it out")
+	}
+	if err := t.matchClasses(ctx, old, updated); err != nil {
 		return err
 	}
-	return t.adjust(old.predictor.Classifier, updated.predictor.Classifier, old.Name, updated.Name)
+	return t.adjust(old, updated)
 }
 
-// adjust gives both classifiers the same operating point: the user's, or else that of the new one, or else that of the old one. If the old one cannot
-// take it, that answers as it does now.
-func (t *Trial) adjust(old, updated *model.Classifier, oldName, newName string) error {
-	if t.recalls = t.MinRecall; t.recalls == nil {
-		t.recalls = updated.Recalls()
+// adjust gives each classifier the operating point that it would be delivered with, or else that of the flags.
+func (t *Trial) adjust(old, updated *Entrant) error {
+	was, is := old.predictor.Classifier, updated.predictor.Classifier
+	before, after := inference.Choice{MinRecall: confidence.Recalls{}}, t.Choice
+	for class, recall := range was.Recalls() {
+		before.MinRecall[cmp.Or(t.renames[class], class)] = recall
 	}
-	if t.recalls == nil {
-		t.recalls = confidence.Recalls{}
-		for class, recall := range old.Recalls() {
-			t.recalls[cmp.Or(t.renames[class], class)] = recall
+	if t.MinRecall != nil {
+		before.MinRecall = t.MinRecall.Of(was.Classes)
+		if t.MinRecall.String() != is.Recalls().String() {
+			t.obstacle = fmt.Sprintf("export and serve would deliver it without this --min-recall; store that with pupil calibrate %s IMAGES --min-recall %s",
+				system.Quote(updated.Name), plain.Text(system.Quote(cmp.Or(t.MinRecall.String(), confidence.NoRecalls))))
 		}
 	}
-	flag := "--min-recall " + system.Quote(cmp.Or(t.recalls.String(), confidence.NoRecalls))
-	if t.recalls.String() != updated.Recalls().String() {
-		t.proviso = ", with " + flag
-	}
-	var oldShare, newShare *float64
-	if old.Cascade() != nil {
-		oldShare = t.TeacherShare
-	}
-	if old.Cascade() == nil || updated.Cascade() != nil {
-		newShare = t.TeacherShare
-	}
-	if err := (inference.Choice{TeacherShare: newShare, MinRecall: t.recalls}).Adjust(updated); err != nil && len(t.MinRecall) == 0 && len(t.recalls) > 0 {
-		return fmt.Errorf("%s: %w; the comparison is for a model's own %s, unless you pass --min-recall %s", newName, err, plain.Text(flag), confidence.NoRecalls)
-	} else if err != nil {
-		return fmt.Errorf("%s: %w", newName, err)
-	}
-	if err := (inference.Choice{TeacherShare: oldShare, MinRecall: t.recalls.Of(old.Classes)}).Adjust(old); err != nil {
-		t.Note(fmt.Sprintf("%s: %v; it is compared as it answers without", oldName, err))
-	}
-	return nil
-}
-
-// rename gives the old model's classes the names that they have in the new one: those of the user, and other spellings.
-func (t *Trial) rename(old *Entrant, now []string) (err error) {
-	c := old.predictor.Classifier
-	if t.renames, err = partition.ParseRenames(t.Rename, c.Classes); err != nil {
-		return usage.Errorf("--rename takes OLD=NEW, where OLD is a class of %s: %s", old.Name, task.Some(c.Classes, listed))
-	}
-	t.renames.Recognise(now, c.Classes, nil)
-	names := slices.Clone(c.Classes)
-	for i, class := range names {
-		if names[i] = cmp.Or(t.renames[class], class); names[i] != class && !slices.Contains(now, names[i]) {
-			return usage.Errorf("--rename: the new model has no class %q, only %s", names[i], task.Some(now, listed))
+	if was.Cascade() != nil {
+		if before.TeacherShare = t.TeacherShare; is.Cascade() == nil {
+			after.TeacherShare = nil
 		}
 	}
-	if len(subset.Without(names, nil)) < len(subset.Without(c.Classes, nil)) {
-		return usage.Errorf("several classes of %s would have the same name, and merged classes cannot be compared; measure each model alone with --test", old.Name)
+	if err := before.Adjust(was); err != nil {
+		return fmt.Errorf("%s: %w", old.Name, err)
 	}
-	c.Rename(names)
-	return nil
-}
-
-// listed is the most classes that a message names.
-const listed = 8
-
-// checkClasses refuses models of which one seems to have a labelled class under another name, since that one would lose all its images.
-func (t *Trial) checkClasses(old, updated *Entrant, test *testSet) error {
-	if assumed, _ := assume.Parse(t.Labels.Assume); updated.predictor == nil || assumed.Intended { // The flag has checked the words.
-		return nil
-	}
-	was, is := old.predictor.Classifier.Classes, updated.predictor.Classifier.Classes
-	gone, added := subset.Without(was, is), subset.Without(is, was)
-	spare := func(classes []string) int { return len(subset.Without(classes, test.Classes)) }
-	if spare(gone) > 0 && spare(added) < len(added) || spare(added) > 0 && spare(gone) < len(gone) {
-		return usage.Errorf("only %s has %s, and only %s has %s; if a class was renamed, say so with --rename %s=%s, and if they are different ones, pass --assume intended",
-			old.Name, task.Some(gone, listed), updated.Name, task.Some(added, listed), plain.Text(gone[0]), plain.Text(added[0]))
+	if err := after.Adjust(is); err != nil {
+		return fmt.Errorf("%s: %w", updated.Name, err)
 	}
 	return nil
 }
@@ -241,28 +199,14 @@ func (e *Entrant) cost() (Cost, error) {
 	return Cost{e.Name, c.Milliseconds + e.byTeacher*teacher.Milliseconds, c.Megabytes + teacher.Megabytes}, nil
 }
 
-// advice says which model to ship. If neither is clearly better, that is one that is much cheaper in time or size and not much dearer in the other, or
-// else the one that is ahead. A proviso names the flag with which the new model was measured, if that is not its default.
-func (r *Compared) advice(proviso string) string {
+// bar is what the new model must clear, given the costs of both.
+func (t *Trial) bar(r *Compared) comparison.Bar {
 	const much = 1.5 // times
-	ship, keep := "Ship "+r.New.Model+proviso, "Keep "+r.Old.Model
 	time, size := r.New.Milliseconds/r.Old.Milliseconds, r.New.Megabytes/r.Old.Megabytes
 	cheaper, dearer := min(time, size) < 1/much, max(time, size) > much
-	switch {
-	case r.Verdict == comparison.Better:
-		return ship + "."
-	case r.Verdict == comparison.Worse:
-		return keep + "."
-	case cheaper && !dearer:
-		return ship + ": it is much cheaper, and not clearly worse."
-	case dearer && !cheaper:
-		return keep + ": it is much cheaper, and not clearly worse."
-	case r.Ahead() > 0:
-		return ship + ": it is ahead, though not clearly."
-	case r.Ahead() < 0:
-		return keep + ": it is ahead, though not clearly."
+	return comparison.Bar{
+		MaxLoss: t.MaxLoss, MinScore: t.MinAccuracy, Cheaper: cheaper && !dearer, Dearer: dearer && !cheaper, Intended: t.intended(), Obstacle: t.obstacle,
 	}
-	return "Either will do."
 }
 
 // heading says what the table is about.

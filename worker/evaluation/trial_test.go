@@ -54,9 +54,9 @@ func TestCompareSaysWhichToShip(t *testing.T) {
 		fixed, broken   int
 		verdict, advice string
 	}{
-		{muddled, fruit, 20, 0, comparison.Better, "Ship new."},
-		{fruit, muddled, 0, 20, comparison.Worse, "Keep old."},
-		{fruit, fruit, 0, 0, "", "Either will do."},
+		{muddled, fruit, 20, 0, comparison.Better, "Ship new: it is clearly better."},
+		{fruit, muddled, 0, 20, comparison.Worse, "Keep old: the new one is clearly worse."},
+		{fruit, fruit, 0, 0, "", "Ship new: it gives the same answers."},
 	} {
 		runner, out := newRunner()
 		trial := evaluation.Trial{Runner: runner, HTML: filepath.Join(t.TempDir(), "report.html")}
@@ -89,7 +89,7 @@ func TestCompareFollowsARenamedClass(t *testing.T) {
 			t.Errorf("with the label %s: %s, error %v", label, testfile.Marshal(t, r), err)
 		}
 	}
-	for rename, want := range map[string]string{"pear=citrus": "OLD is a class of old", "lime=lemon": `no class "lemon"`, "lime=apple": "merged classes"} {
+	for rename, want := range map[string]string{"pear=citrus": "OLD is a class of old", "lime=lemon": `no class "lemon"`} {
 		_, err := compare("lime", rename)
 		refused(t, err, want)
 	}

@@ -123,7 +123,7 @@ func rejected(run string) bool {
 		return false
 	}
 	c := summary.Comparison
-	return c.Decision == "keep" || c.Decision == "" && c.Verdict == comparison.Worse
+	return c.Decision == comparison.Keep || c.Decision == "" && c.Verdict == comparison.Worse
 }
 
 func (r *record) repeats(ctx context.Context, c plan.Config, flags []string, folder string) bool {

@@ -56,3 +56,28 @@ func (b *bestValue) Set(text string) error {
 	}
 	return nil
 }
+
+// MaxLossFlag adds --max-loss, which stays nil unless it is given. when says with which other flag it applies.
+func MaxLossFlag(flags *pflag.FlagSet, to **float64, when string) {
+	flags.Var(lossValue{to}, "max-loss", when+", the points that the new model may lose, in all and on each class, e.g. 2.5\n(default: 1, and none that is clear unless it is much cheaper)")
+}
+
+type lossValue struct{ to **float64 }
+
+func (lossValue) Type() string { return "points" }
+
+func (v lossValue) String() string {
+	if v.to == nil || *v.to == nil {
+		return ""
+	}
+	return fmt.Sprint(**v.to)
+}
+
+func (v lossValue) Set(text string) error {
+	points, err := strconv.ParseFloat(text, 64)
+	if err != nil || !(points >= 0 && points <= 100) {
+		return errors.New("give percentage points from 0 to 100, such as 2.5")
+	}
+	*v.to = &points
+	return nil
+}

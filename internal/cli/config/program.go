@@ -19,6 +19,7 @@ import (
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
 	"pupil/internal/base/version"
+	"pupil/internal/task/comparison"
 )
 
 // The programs' exit codes, which scripts may rely on.
@@ -28,8 +29,9 @@ const (
 	ExitUsage  = 2
 
 	ExitCancelled = 3 // see ErrCancelled
-	ExitWorse     = 4 // see ErrWorse
+	ExitKeep      = 4 // see ErrKeep
 	ExitShort     = 5 // see ErrShort
+	ExitUnjudged  = 6 // see ErrUnjudged
 )
 
 // Program is the coordinator or the worker.
@@ -124,8 +126,10 @@ func Execute(ctx context.Context, root *cobra.Command, ready func() error) int {
 	switch {
 	case errors.Is(err, ErrCancelled):
 		return ExitCancelled
-	case errors.Is(err, ErrWorse):
-		return ExitWorse
+	case errors.Is(err, ErrKeep):
+		return ExitKeep
+	case errors.Is(err, ErrUnjudged):
+		return ExitUnjudged
 	case errors.Is(err, ErrShort):
 		return ExitShort
 	case errors.Is(err, usage.Err):
@@ -137,8 +141,22 @@ func Execute(ctx context.Context, root *cobra.Command, ready func() error) int {
 // ErrCancelled marks an error after which a supervisor must not start the command again.
 var ErrCancelled = errors.New("--keep-cancelled leaves it so; to continue it, repeat the command without that flag")
 
-// ErrWorse ends a comparison that has found the new model worse, so that a script can tell this from a failure.
-var ErrWorse = errors.New("the new model is worse")
+// ErrKeep ends a comparison that advises keeping the old model, so that a script can tell this from a failure.
+var ErrKeep = errors.New("the old model should be kept")
+
+// ErrUnjudged ends a comparison that cannot say whether the new model is good enough.
+var ErrUnjudged = errors.New("the new model could not be judged, so it should not be shipped")
+
+// Decided returns the error with which a comparison ends. It is nil only if the decision is to ship.
+func Decided(decision string) error {
+	switch decision {
+	case comparison.Ship:
+		return nil
+	case comparison.Keep:
+		return ErrKeep
+	}
+	return ErrUnjudged
+}
 
 // ErrShort ends a command that has delivered a model without the accuracy that was asked for, or beyond a limit.
 var ErrShort = errors.New("the model was delivered")

@@ -20,7 +20,7 @@ from ._types import Items, Names, Text
 
 // pythonTypes are by the type of a flag. Any other is Text.
 var pythonTypes = map[string]string{
-	"bool": "bool", "int": "int", "int64": "int", "float64": "float", "share": "float | str", "model": "bool | str", "size": "int | str", "duration": "str",
+	"bool": "bool", "int": "int", "int64": "int", "float64": "float", "points": "float", "share": "float | str", "model": "bool | str", "size": "int | str", "duration": "str",
 	"stringSlice": "Names", "strings": "Names", "list": "Names", "stringArray": "Items", "class=share": "Items",
 }
 

@@ -76,7 +76,7 @@ type world struct {
 	hidden       bool // the comparison is not told of the groups
 }
 
-// verdicts counts those of some trials in which the old model has a skill of 0.7.
+// verdicts counts those and the decisions of some trials in which the old model has a skill of 0.7.
 func (w world) verdicts(t *testing.T, trials int, skill float64) map[string]int {
 	counts := map[string]int{}
 	for trial := range uint64(trials) {
@@ -97,7 +97,10 @@ func (w world) verdicts(t *testing.T, trials int, skill float64) map[string]int 
 			}
 			return s
 		}
-		counts[comparison.Of(side(1, 0.7), side(2, skill)).Verdict]++
+		table := comparison.Of(side(1, 0.7), side(2, skill))
+		table.Decide(comparison.Bar{})
+		counts[table.Verdict]++
+		counts[table.Decision]++
 	}
 	return counts
 }

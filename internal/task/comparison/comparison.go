@@ -1,4 +1,4 @@
-// Package comparison sets a new model beside an old one, on the same images and class by class, and says which is better.
+// Package comparison sets a new model beside an old one, on the same images and class by class, and says which is better and which to ship.
 //
 // Each model's answers go into a [Side]. [Of] makes the [Table] that both update and eval --against print, and [Side.Profile] describes one model alone.
 package comparison
@@ -37,6 +37,7 @@ type Table struct {
 	Images  int     `json:"images"`
 	Groups  int     `json:"groups,omitempty"` // that they are in; 0: each is on its own
 	Classes []Row   `json:"classes,omitempty"`
+	Parts   []Row   `json:"parts,omitempty"`       // the new model's classes into which one of those was split
 	Known   *Row    `json:"old_classes,omitempty"` // the classes that the old model has, if the new one has more
 	All     Row     `json:"all,omitzero"`          // a model scores 0 on a class that it lacks
 	Margin  float64 `json:"margin,omitempty"`      // that of All
@@ -47,12 +48,20 @@ type Table struct {
 	Verdict string `json:"verdict,omitempty"`
 	Lead    Row    `json:"lead,omitzero"` // the row that the verdict follows from
 
+	Decision string `json:"decision,omitempty"` // see Decide
+	Reason   string `json:"reason,omitempty"`   // for it, as a part of a sentence
+
 	Unmeasured []string `json:"unmeasured,omitempty"` // classes that the images say nothing about
 
 	// Images:
 	Changed int `json:"changed,omitempty"` // that get another class or, in other tasks, a clearly better or worse answer
 	Fixed   int `json:"fixed,omitempty"`   // those of them whose new answer is better
 	Broken  int `json:"broken,omitempty"`  // or worse
+
+	// What Decide needs:
+	sides [2]*Side // the old and the new one
+	whole Row      // the row for all classes in which the new model must keep up
+	own   []Row    // the new model's scores that a floor applies to
 }
 
 // Row has the two models' scores for one class or several.
@@ -70,7 +79,7 @@ type Row struct {
 // Of compares two sides on the images that both have answered for. It returns nil if there is nothing to compare.
 func Of(old, updated *Side) *Table {
 	samples, images, groups := draw(old, updated)
-	t := &Table{Task: updated.task.Name(), Measure: samples[1].measure(), Images: images}
+	t := &Table{Task: updated.task.Name(), Measure: samples[1].measure(), Images: images, sides: [2]*Side{old, updated}}
 	if t.countChanges(Changes(old, updated)); images == 0 {
 		return t.withShares(old, updated)
 	} else if groups < images {
@@ -85,6 +94,8 @@ func Of(old, updated *Side) *Table {
 	estimates = append(estimates, t.listTotals(all)...)
 	complete(append(estimates, t.listRecalls(samples[0], samples[1], blocks)...), samples[0], samples[1], blocks)
 	t.Margin = t.All.Margin
+	t.own = slices.DeleteFunc(append([]Row{t.All}, t.Others...), func(r Row) bool { return r.Measure == AUC })
+	t.listParts(updated)
 	t.judge()
 	return t
 }

@@ -90,6 +90,13 @@ func parts(t *testing.T, found, flagged int) *comparison.Side {
 	return letters(t, "dg", some("d", 40, "g", 400), some("d", found, "g", 40)+some("d", flagged, "g", 360))
 }
 
+// careful is parts for a model that is meant to find 95% of the defective ones.
+func careful(t *testing.T, found, flagged int) *comparison.Side {
+	s := parts(t, found, flagged)
+	s.Recalls = map[string]float64{"d": 0.95}
+	return s
+}
+
 func TestSmallClassDecides(t *testing.T) {
 	table := comparison.Of(parts(t, 36, 30), parts(t, 15, 0))
 	if accuracy := table.Others[0]; table.Measure != comparison.MeanRecall || table.Verdict != comparison.Worse || accuracy.New <= accuracy.Old {
@@ -106,13 +113,13 @@ func TestWantedRecall(t *testing.T) {
 		{[2]int{38, 40}, [2]int{40, 60}, comparison.Worse, comparison.FalseAlarms},
 		{[2]int{38, 40}, [2]int{40, 42}, comparison.Undecided, comparison.FalseAlarms},
 		{[2]int{39, 200}, [2]int{33, 0}, comparison.Worse, comparison.Recall},
-		{[2]int{33, 0}, [2]int{39, 200}, comparison.Better, comparison.Recall},
+		{[2]int{33, 40}, [2]int{39, 42}, comparison.Better, comparison.Recall},
+		{[2]int{33, 0}, [2]int{39, 40}, comparison.Undecided, comparison.FalseAlarms},
+		{[2]int{33, 0}, [2]int{40, 360}, comparison.Worse, comparison.AUC},
 		{[2]int{33, 50}, [2]int{20, 0}, comparison.Worse, comparison.Recall},
 		{[2]int{33, 50}, [2]int{32, 0}, comparison.Better, comparison.FalseAlarms},
 	} {
-		updated := parts(t, c.updated[0], c.updated[1])
-		updated.Recalls = map[string]float64{"d": 0.95}
-		table := comparison.Of(parts(t, c.old[0], c.old[1]), updated)
+		table := comparison.Of(careful(t, c.old[0], c.old[1]), careful(t, c.updated[0], c.updated[1]))
 		if table.Verdict != c.verdict || table.Lead.Measure != c.lead || table.Recalls[0].FalseAlarms.New != float64(c.updated[1])/360 {
 			t.Errorf("%v:%s", c, table.Text())
 		}

@@ -2,6 +2,7 @@ package comparison
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strconv"
 
@@ -70,19 +71,30 @@ type Wanted struct {
 	NewMisses   bool    `json:"new_misses"`
 }
 
-// listRecalls holds both models to the recalls that the new one is meant to reach, and makes their mean false alarms the leading row.
+// sameRecalls reports whether two models are meant to reach the same recalls, for the classes that both have.
+func sameRecalls(old, updated *Side) bool {
+	return maps.Equal(old.Recalls.Of(updated.classes), updated.Recalls.Of(old.classes))
+}
+
+// listRecalls holds both models to their recalls, if these are the same. The mean false alarms of the classes that both have then lead.
 func (t *Table) listRecalls(old, updated *sample, blocks int) (estimates []*estimate) {
+	if !sameRecalls(old.Side, updated.Side) {
+		return nil
+	}
 	var classes []string
 	before := old.reached(updated.Recalls, blocks)
 	for _, r := range updated.reached(updated.Recalls, blocks) {
 		if r.FalseAlarms == nil { // The images cannot show what the recall costs, and the class's own row has the recall.
 			continue
 		}
-		i := slices.IndexFunc(before, func(was Reached) bool { return was.Class == r.Class })
-		classes, t.Recalls = append(classes, r.Class), append(t.Recalls, Wanted{
-			Class: r.Class, Wanted: r.Wanted, OldMisses: i < 0 || before[i].Missed(), NewMisses: r.Missed(),
-			Recall: Row{Measure: Recall, Class: r.Class, Count: r.Count}, FalseAlarms: Row{Measure: FalseAlarms, Class: r.Class},
+		added, i := !slices.Contains(old.classes, r.Class), slices.IndexFunc(before, func(was Reached) bool { return was.Class == r.Class })
+		t.Recalls = append(t.Recalls, Wanted{
+			Class: r.Class, Wanted: r.Wanted, OldMisses: !added && (i < 0 || before[i].Missed()), NewMisses: r.Missed(),
+			Recall: Row{Measure: Recall, Class: r.Class, Added: added, Count: r.Count}, FalseAlarms: Row{Measure: FalseAlarms, Class: r.Class, Added: added},
 		})
+		if !added {
+			classes = append(classes, r.Class)
+		}
 	}
 	for i, w := range t.Recalls {
 		estimates = append(estimates,
@@ -90,7 +102,7 @@ func (t *Table) listRecalls(old, updated *sample, blocks int) (estimates []*esti
 			&estimate{row: &t.Recalls[i].FalseAlarms, terms: []term{falseAlarmsOf(w.Class)}})
 	}
 	if classes != nil {
-		t.Lead.Measure, estimates = FalseAlarms, append(estimates, &estimate{row: &t.Lead, terms: each(classes, falseAlarmsOf)})
+		t.whole.Measure, estimates = FalseAlarms, append(estimates, &estimate{row: &t.whole, terms: each(classes, falseAlarmsOf)})
 	}
 	return estimates
 }

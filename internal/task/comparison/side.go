@@ -20,7 +20,8 @@ type Side struct {
 	scorer  task.Scorer
 	images  []seen
 
-	unranked bool // its answers have no probabilities
+	unranked bool  // its answers have no probabilities
+	fine     *Side // the same with its own classes, after Regroup
 }
 
 // Image is one that a model has answered for.

@@ -25,8 +25,8 @@ func (t *Table) Text() string {
 		heading = "How both students sort the same " + t.Basis("training image")
 		findings = append(findings, fmt.Sprintf("They disagree on %s. No labels are held out, so to see which is better, give new labelled images to "+
 			"pupil eval NEW --against OLD --test FOLDER.", plural.Count(t.Changed, "image")))
-	} else if t.Verdict == Worse {
-		findings = append(findings, "Keep the old one, or update with more --minutes.")
+	} else if t.Decision != "" {
+		findings = append(findings, t.Advise("the old student", "the new student"))
 	}
 	return "\n" + heading + ":\n" + Align(t.Lines()) + strings.Join(append(findings, ""), "\n")
 }
@@ -47,7 +47,7 @@ type Line struct {
 
 // Lines has the classes, or of many those that changed most, and then the measures of all.
 func (t *Table) Lines() (lines []Line) {
-	for _, r := range t.shown() {
+	for _, r := range slices.Concat(t.shown(), t.Parts) {
 		lines = append(lines, t.line(plain.Short(plain.Text(r.Class)), r))
 	}
 	if t.Known != nil {
@@ -207,6 +207,8 @@ func (t *Table) Conclusion(noun string) string {
 			misses, plain.Text(r.Class), updated, old, t.name(w.FalseAlarms), alarms.New, alarms.Old)
 	case r.Old == r.New && r.Margin == 0:
 		return fmt.Sprintf("Neither is better on these images: %s %s for both.", t.name(r), old)
+	case t.Verdict == Undecided && t.verdictOf(r) == Worse:
+		return "The new " + noun + " has the better recall, but at a price: " + reason + "."
 	case t.Verdict == Undecided:
 		return "The difference is within the margin of error: " + reason + ". More labelled images would narrow it."
 	}

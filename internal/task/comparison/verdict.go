@@ -1,7 +1,6 @@
 package comparison
 
 import (
-	"cmp"
 	"math"
 	"slices"
 
@@ -18,9 +17,6 @@ func (t *Table) gain(r Row) float64 {
 	return r.New - r.Old
 }
 
-// Ahead returns 1 if the new model is ahead in the leading row, -1 if the old one is, and else 0, whether or not chance could explain that.
-func (t *Table) Ahead() int { return cmp.Compare(t.gain(t.Lead), 0) }
-
 // verdictOf is what a row alone says.
 func (t *Table) verdictOf(r Row) string {
 	switch gain := t.gain(r); {
@@ -34,19 +30,30 @@ func (t *Table) verdictOf(r Row) string {
 
 // judge sets the Verdict and the Lead. With wanted recalls, a model that alone misses one is worse, and otherwise the false alarms decide. Without any, the
 // score of all classes does. If that is too close to call, the AUC decides in its direction, since it also sees the answers that were nearly wrong.
+//
+// Any model reaches a recall by flagging every image. So the new one is not better for that alone, if it has clearly more false alarms.
 func (t *Table) judge() {
-	if t.Recalls == nil {
-		t.Lead = t.All
-		if auc, has := t.auc(); has && t.verdictOf(t.All) == Undecided && t.verdictOf(auc) != Undecided && t.gain(auc)*t.gain(t.All) >= 0 {
+	auc, ranked := t.auc()
+	if t.Lead = t.whole; t.whole.Measure == "" {
+		t.whole, t.Lead = t.All, t.All
+		if ranked && t.verdictOf(t.All) == Undecided && t.verdictOf(auc) != Undecided && t.gain(auc)*t.gain(t.All) >= 0 {
 			t.Lead = auc
 		}
 	}
 	t.Verdict = t.verdictOf(t.Lead)
-	for _, verdict := range []string{Worse, Better} {
-		if i := slices.IndexFunc(t.Recalls, func(w Wanted) bool { return t.verdictOfRecall(w) == verdict }); i >= 0 {
-			t.Verdict, t.Lead = verdict, t.Recalls[i].Recall
-			return
-		}
+	first := func(verdict string) int {
+		return slices.IndexFunc(t.Recalls, func(w Wanted) bool { return t.verdictOfRecall(w) == verdict })
+	}
+	switch worse, better := first(Worse), first(Better); {
+	case worse >= 0:
+		t.Verdict, t.Lead = Worse, t.Recalls[worse].Recall
+	case better < 0:
+	case t.Verdict != Worse:
+		t.Verdict, t.Lead = Better, t.Recalls[better].Recall
+	case ranked && t.verdictOf(auc) == Worse:
+		t.Lead = auc
+	default:
+		t.Verdict = Undecided
 	}
 }
 

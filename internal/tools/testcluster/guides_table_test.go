@@ -6,6 +6,9 @@ const stopServers = "# Stop the servers.\n"
 // needsQuick is why the commands for a quick student have tests of their own.
 const needsQuick = "a quick student takes more held-out images than the guides have"
 
+// anyLoss lets a model pass a comparison, although the guides have too few images to judge it.
+const anyLoss = " --max-loss 100"
+
 // guides are the pages that TestGuides follows. Their samples come from photographs, and their figures say what the test's few images
 // must give instead. Any figure that is not listed must be the page's own, except for timings.
 //
@@ -100,6 +103,7 @@ var guides = []guidePage{
 			`^pupil train photos cats`, "mkdir own && mv photos own/train && mv more-photos own/test && mv own photos\n$0",
 			`^pupil predict moles/student new/ +#`, "pupil train patients moles --site clinic-b --teacher hf://facebook/dinov2-small\n$0", // The last example needs that site.
 			`new/`, "sample/",
+			`--against tiles`, "$0" + anyLoss,
 		},
 		setup: "mv cartoons clinic-b",
 		figures: append([]string{
@@ -116,7 +120,7 @@ var guides = []guidePage{
 	{
 		file: "docs/inspection.md", needs: "tiles",
 		setup:   "mv tiles calibrated", // The update and its comparison are those of the uncalibrated student.
-		changes: []string{`calibrate tiles`, "calibrate calibrated"},
+		changes: []string{`calibrate tiles`, "calibrate calibrated", ` --max-loss 3`, anyLoss},
 		figures: append([]string{
 			"449 images for training, in 2 classes; 233 held", "56 images for training, in 2 classes; 28 held",
 			"82.2% mean recall", "80~100% right",
@@ -136,6 +140,7 @@ var guides = []guidePage{
 		changes: []string{
 			`more-photos --labels`, "birds-2 --labels",
 			`Bengal,c2=Birman`, "Bag,c2=Sneaker",
+			`--test new-photos`, "$0 --assume intended" + anyLoss,
 			`cats(/best| --unlabelled)`, "cars$1",
 			`--keep-unsure`, "--teacher-share 0.3 $0", // Otherwise the student is sure of all these images.
 		},

@@ -41,13 +41,14 @@ func TestJourneyOfAClassifier(t *testing.T) {
 	j.reaches("the recall of the new class", j.accuracy("breeds-2", "coats"), 0.7)
 
 	j.sort("new", articles(t, "test", 80, "Coat"))
-	var compared comparison.Table
-	testfile.JSON(t, []byte(j.run(0, "pupil eval breeds-2 --against breeds --test new --json")), &compared)
+	var compared comparison.Table // A new class may cost its neighbours some points.
+	testfile.JSON(t, []byte(j.run(0, "pupil eval breeds-2 --against breeds --test new --max-loss 15 --json")), &compared)
 	if now := j.accuracy("breeds-2", "new"); math.Abs(compared.Known.Old-accuracy) > 0.01 || math.Abs(compared.All.New-now) > 0.01 {
 		t.Errorf("predict finds %.3f for the old model and %.3f for the new one, but eval says:\n%s", accuracy, now, compared.Text())
 	}
-	expect(t, j.run(0, "pupil eval breeds-2 --against breeds --test new"), "Ship breeds-2")
-	expect(t, j.run(4, "pupil eval breeds --against breeds-2 --test new"), "Keep breeds-2")
+	expect(t, j.run(0, "pupil eval breeds-2 --against breeds --test new --max-loss 15"), "Ship breeds-2")
+	expect(t, j.run(6, "pupil eval breeds --against breeds-2 --test new"), "cannot judge breeds: it lacks Coat")
+	expect(t, j.run(4, "pupil eval breeds --against breeds-2 --test new --assume intended"), "Keep breeds-2")
 }
 
 // agreesInONNXRuntime exports a model, and runs the code that export prints on some of a folder's images.

@@ -167,7 +167,7 @@ func TestUpdateAtARecall(t *testing.T) {
 		t.Error(c.Text())
 	}
 	worker := testcluster.Build(t).Worker
-	expect(t, string(runIn(t, u.folder, worker, "eval shop-2 --against shop-2 --test few/test")),
+	expect(t, string(runIn(t, u.folder, worker, "eval shop-2 --against shop-2 --test few/test --assume intended")),
 		`in \d+ groups that neither has learned`, `of groups that a model has learned`, `Neither is better on these images: false alarms`)
 	if text := string(runIn(t, u.folder, worker, "eval shop-2")); !strings.Contains(text, "Held-out recall of 6: ") || strings.Contains(text, "k-NN") {
 		t.Error(text)
