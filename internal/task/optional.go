@@ -69,3 +69,8 @@ func TakesRecalls(t Task) bool {
 	_, gated := t.(Gated)
 	return gated || t.Traits().ByClass
 }
+
+// Confuser is a Scorer that counts its images by their label, and then by their answer.
+type Confuser interface {
+	Confusion() map[string]map[string]int
+}

@@ -141,6 +141,9 @@ func (p *run) printScore(ctx context.Context, s *model.Scoring) error {
 	score := s.Score()
 	if score.Images > 0 {
 		p.Report("score", score)
+		if c, ok := s.Scorer.(task.Confuser); ok {
+			p.Report("confusion", c.Confusion())
+		}
 		for _, line := range append([]string{score.Text}, score.Notes...) {
 			p.Say(plain.Text(line))
 		}

@@ -12,7 +12,8 @@ This package runs Pupil's programs, and its keywords are their flags: max_ms=20 
 from ._comparison import Comparison, compare
 from ._errors import Cancelled, Error, ImageError, UsageError
 from ._model import Model, load
-from ._results import Boxes, Classes, Identity, Mask, Number, Prediction, Score, Tags
+from ._results import Boxes, Classes, Identity, Mask, Number, Prediction, Tags
+from ._score import Score
 from ._training import Run, train, update
 
 __all__ = [

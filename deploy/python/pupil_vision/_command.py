@@ -18,7 +18,7 @@ from ._types import Items, Names, Text
 from ._wording import translate, unknown
 
 PROGRAMS = Path(__file__).parent / "bin"
-WORSE = 4  # the exit code of a comparison, whose result says the same
+DECISIONS = 4, 6  # the exit codes of a comparison that does not advise shipping, whose result says the same
 
 
 def become() -> None:
@@ -107,7 +107,7 @@ class Command:
         self.process.stdin.close()
         self.process.stderr.close()
         killed = f"Pupil's process ended by signal {-code}; it may have run out of memory" if code < 0 else f"Pupil's process ended with code {code}"
-        return {2: UsageError, 3: Cancelled}.get(code, Error)(self.failure.strip() or killed) if code not in (0, WORSE) else None
+        return {2: UsageError, 3: Cancelled}.get(code, Error)(self.failure.strip() or killed) if code not in (0, *DECISIONS) else None
 
     def finish(self) -> dict[str, Any]:
         """Follows the program to its end, and returns what it has reported."""

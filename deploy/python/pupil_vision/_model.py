@@ -15,7 +15,8 @@ from ._command import Command, flags, run
 from ._errors import ImageError, UsageError
 from ._images import Images
 from ._requests import Requests, Result, absolute
-from ._results import Identity, Prediction, Score, identity, parse
+from ._results import Identity, Prediction, identity, parse
+from ._score import Score, parse_score
 from ._server import Server
 from ._training import Run
 from ._types import Text
@@ -110,12 +111,12 @@ class Model:
         """Measures the model on a labelled folder, archive or bucket, in any layout that train reads. Images that it has learned do not count."""
         loaded = {key: value for key, value in self._keywords.items() if key not in ("delay", "gallery", "keep_size", "keep_unsure")}
         command = Command("worker", ["predict", *flags(Load, loaded), *flags(Scoring, keywords), "--", self._student, images])
-        if not (score := command.finish().get("score")):
+        if "score" not in (reported := command.finish()):
             raise UsageError(
                 f"{os.fspath(images)} has no labels that the model knows, or only on images that it has learned or labelled itself; "
                 "put new images in a folder for each class, or give labels="
             )
-        return Score(score["name"], score["value"], score["margin"], score["images"], score.get("details") or {})
+        return parse_score(reported)
 
     def export(self, out: Text, **keywords: Unpack[Export]) -> dict[str, Any]:
         """Writes the model for another runtime, and returns what pupil export --json prints."""

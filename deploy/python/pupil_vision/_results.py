@@ -49,20 +49,6 @@ def plain(value: Any) -> Any:
     return value.tolist() if isinstance(value, np.ndarray) else value
 
 
-@dataclass
-class Score:
-    """How well a model does on labelled images."""
-
-    measure: str
-    """Such as accuracy or AP50."""
-    value: float
-    margin: float
-    """Half the width of the 95% interval."""
-    images: int
-    details: dict[str, Any]
-    """Further figures, such as the mean recall of uneven classes."""
-
-
 class _Drawable:
     """What an answer needs in order to draw itself. These are no fields, so that web frameworks do not try to send them."""
 

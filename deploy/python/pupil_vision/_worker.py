@@ -133,14 +133,16 @@ class Compare(TypedDict, total=False):
     "text encoding of --labels, e.g. windows-1250, shift_jis or gbk"
     labels: Text
     "label file (CSV, JSON, XML, Parquet, a list, IDX), folder of masks or boxes, or where the classes come from: folders, subfolders, names (file names) or none"
+    max_loss: float
+    "with --against, the points that the new model may lose, in all and on each class, e.g. 2.5 (default: 1, and none that is clear unless it is much cheaper)"
     max_pixels: int
     "maximum pixels per image; JPEGs from phones may always have up to 268 million"
     min_accuracy: float | str
-    "with --best, take the fastest model that should have this accuracy on new images, e.g. 0.9; if none has, it is the most accurate one, and the exit code is 5"
+    "with --against, the least that the new model must score; with --best, take the fastest model that should have this accuracy on new images, e.g. 0.9; if none has, it is the most accurate one, and the exit code is 5"
     min_recall: Items
-    "find at least this share of a class, a tag or a kind of box in new images, e.g. defective=0.98, at the price of false alarms (repeatable, or none; default: the model's own, or else that of --against; docs/inspection.md)"
+    "find at least this share of a class, a tag or a kind of box in new images, e.g. defective=0.98, at the price of false alarms (repeatable, or none; default: the model's own; docs/inspection.md)"
     rename: Items
-    "with --against, a class that the new model calls differently: OLD=NEW (repeatable)"
+    "with --against, a class that the new model calls differently: OLD=NEW; repeat it for each part of a split or a merge (default: as pupil update has recorded)"
     size: int
     "input size in pixels; for a transformer, a multiple of its patch size; for masks and boxes, the shorter side (default: the model's own, or the size that its head or gallery was created with)"
     teacher_share: float

@@ -1,6 +1,7 @@
 import nbclient
 import nbformat
 import numpy as np
+import pandas
 import pytest
 import supervision
 from conftest import GIVEN
@@ -19,6 +20,13 @@ def test_supervision_takes_the_arrays(task, annotator):
     assert supervision.LabelAnnotator().annotate(image.copy(), found).shape == image.shape
     if task == "masks":
         assert np.array_equal(found.xyxy, supervision.mask_to_xyxy(found.mask))
+
+
+def test_pandas_takes_a_score(model, photos):
+    score = model.score(photos)
+    classes, confusion = pandas.DataFrame(score.classes).set_index("class"), pandas.DataFrame(score.confusion)
+    assert confusion.sum(axis="columns").equals(classes["images"].rename_axis(None)) and confusion.loc["Bag"].sum() == 20
+    assert np.trace(confusion) / 60 == score.value
 
 
 def test_the_notebook(photos, tmp_path):

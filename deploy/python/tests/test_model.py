@@ -11,6 +11,7 @@ import subprocess
 import sys
 import time
 import tracemalloc
+from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from itertools import islice, repeat
 from pathlib import Path
@@ -197,17 +198,30 @@ def test_score(model, photos):
     right = [p.label == Path(p.name).parent.name for p in model(photos)]
     score = model.score(photos)
     assert (score.measure, score.images, score.value) == ("accuracy", 60, sum(right) / 60) and 0 < score.margin < 0.2
+    pairs = Counter((Path(p.name).parent.name, p.label) for p in model(photos))
+    assert {(label, answer): n for answer, labels in score.confusion.items() for label, n in labels.items() if n} == pairs
+    [bags] = [row for row in score.classes if row["class"] == "Bag"]
+    given = sum(n for (_, answer), n in pairs.items() if answer == "Bag")
+    assert bags == {"class": "Bag", "images": 20, "recall": pairs["Bag", "Bag"] / 20, "precision": pairs["Bag", "Bag"] / given}
+    bags["class"] = "<b>"
+    assert "<td>&lt;b&gt;</td><td>20</td>" in score._repr_html_() and "<b>" not in score._repr_html_()
     with pytest.raises(pupil.UsageError, match="has no labels"):
         model.score(photos, labels="none")
 
 
-def test_compare(photos, tmp_path):
+def test_compare(model, photos, tmp_path):
     """A copy that takes bags for sneakers is worse, which is a result and no error."""
     config = shutil.copytree(GIVEN / "classes", tmp_path / "swapped") / "config.json"
     config.write_text(config.read_text().replace('"Bag"', '"?"').replace('"Sneaker"', '"Bag"').replace('"?"', '"Sneaker"'))
     result = pupil.compare(config.parent, GIVEN / "classes", photos, html=tmp_path / "changes.html")
     assert (result.verdict, result.measure, result.images) == ("worse", "accuracy", 60) and result.old - result.new > result.margin > 0
     assert len(result.details["changes"]) == result.details["changed"] and "<img" in (tmp_path / "changes.html").read_text()
+    with pupil.load(config.parent, threads=1) as swapped:
+        assert [result.decision, pupil.compare(model, swapped, photos).decision] == ["keep", "unknown"]
+        assert pupil.compare(model, swapped, photos, assume="intended").decision == "ship"
+        assert pupil.compare(swapped, model, photos, assume="intended", max_loss=100).decision == "ship"
+    with pupil.load(GIVEN / "classes", size=32) as other, pytest.raises(pupil.UsageError, match="differ in size="):
+        pupil.compare(other, model, photos)
     with pytest.raises(pupil.UsageError, match="without a label"):
         pupil.compare(config.parent, GIVEN / "classes", photos, labels="none")
 

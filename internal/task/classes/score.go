@@ -10,7 +10,9 @@ import (
 )
 
 // NewScorer measures top-1 accuracy. It also notes the mean recall, if the images' classes are uneven.
-func (Task) NewScorer() task.Scorer { return &accuracy{index: map[string]int{}} }
+func (Task) NewScorer() task.Scorer {
+	return &accuracy{index: map[string]int{}, confusion: map[string]map[string]int{}}
+}
 
 type count struct{ right, images int }
 
@@ -19,7 +21,11 @@ type accuracy struct {
 	classes       []count // in the order of their first images
 	index         map[string]int
 	groups        confidence.Groups
+	confusion     map[string]map[string]int
 }
+
+// Confusion makes it a task.Confuser.
+func (a *accuracy) Confusion() map[string]map[string]int { return a.confusion }
 
 func (a *accuracy) Add(p task.Prediction, t task.Truth) error {
 	if t.Class == "" {
@@ -27,12 +33,13 @@ func (a *accuracy) Add(p task.Prediction, t task.Truth) error {
 	}
 	if _, seen := a.index[t.Class]; !seen {
 		a.index[t.Class], a.classes = len(a.classes), append(a.classes, count{})
+		a.confusion[t.Class] = map[string]int{}
 	}
 	class := &a.classes[a.index[t.Class]]
 	a.images++
 	class.images++
-	right := 0
-	if p.(Prediction).Classes[0].Class == t.Class {
+	right, answer := 0, p.(Prediction).Classes[0].Class
+	if a.confusion[t.Class][answer]++; answer == t.Class {
 		right = 1
 	}
 	a.right, class.right = a.right+right, class.right+right
