@@ -35,6 +35,6 @@ func TestCommandsPage(t *testing.T) {
 func TestKeywords(t *testing.T) {
 	train, update := trainCommand(), updateCommand()
 	new(cobra.Command{Use: "coordinator"}).AddCommand(train, update)
-	text := helppage.KeywordsHeader + helppage.Keywords("Train", train, "json") + helppage.Keywords("Update", update, "json")
+	text := helppage.KeywordsHeader + helppage.Keywords("Train", train, "json") + helppage.Keywords("Update", update, "json", "gate", "max-loss")
 	testfile.Golden(t, "../../deploy/python/pupil_vision/_coordinator.py", text, *updatePage, "go test ./coordinator/command -run Keywords -update")
 }

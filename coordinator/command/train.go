@@ -179,7 +179,7 @@ func train(cmd *cobra.Command, c plan.Config, run runFlags) error {
 // choices returns the flags that shape the job, sorted, as a shell takes them.
 func choices(cmd *cobra.Command) (words []string) {
 	others := []string{
-		"json", "verbose", "page", "workers", "worker-binary",
+		"json", "verbose", "page", "workers", "worker-binary", "gate", "max-loss",
 		"run", "priority", "keep-cancelled", "coordinator", "token", "token-file", "tls-cert", "tls-key", "tls-ca", "patience",
 		"labels", "unlabelled", "site", // compared by the images that they give
 		"set",     // compared by the run

@@ -24,6 +24,7 @@ import (
 func updateCommand() *cobra.Command {
 	var update plan.Update
 	var exactly bool
+	var g gate
 	f := newTrainFlags()
 	cmd := &cobra.Command{
 		Use:   "update JOB [IMAGES [FOLDER]]",
@@ -40,15 +41,18 @@ func updateCommand() *cobra.Command {
 			"With --unlabelled or --site, IMAGES may be left out. A cascade's folder of --keep-unsure (see pupil predict) has the\n" +
 			"teacher's features of its images, so they are not computed again. Without IMAGES, any labels that you gave them in\n" +
 			"the studio count.\n\n" +
+			"With --gate, the new student replaces the model in use only if test images show that it is good enough. --json then\n" +
+			"prints the comparison and the shipment as further objects.\n\n" +
 			"If nothing is new, no student is made. After Ctrl-C or a crash, the same command continues.\n\n" +
 			"Exit codes: 0 the student is finished or nothing is new, 1 training failed or was stopped, 2 usage error, 5 the model\n" +
-			"misses --min-accuracy.",
+			"misses --min-accuracy. With --gate, 4 the old model is kept, 6 the new one could not be judged.",
 		Example: "  pupil update flowers more-photos/\n" +
 			"  pupil predict flowers-2/student new/\n\n" +
 			"  pupil update flowers few/ spring --unlabelled many/ --minutes 10\n" +
 			"  pupil update flowers --unlabelled unsure/ --minutes 10\n" +
 			"  pupil update flowers --site greenhouse/\n" +
 			"  pupil update flowers photos/ --replace\n" +
+			"  pupil update live more-photos/ --gate test-photos/\n" +
 			"  pupil update flowers-2 more-photos/ --exactly\n" +
 			"  pupil update flowers more-photos/ --for-cluster\n" +
 			"  pupil update flowers s3://bucket/more-photos --for-cluster",
@@ -69,8 +73,13 @@ func updateCommand() *cobra.Command {
 				return err
 			}
 			c.Pictures, c.Unlabelled = cmp.Or(unsure.Sorted(c.Pictures), c.Pictures), cmp.Or(unsure.Sorted(c.Unlabelled), c.Unlabelled)
-			_, err = f.update(cmd, c, exactly)
-			return err
+			if err := g.check(args[0]); err != nil {
+				return err
+			}
+			if folder, err = f.update(cmd, c, exactly); err != nil {
+				return err
+			}
+			return g.pass(cmd, c, args[0], folder, f.run.json)
 		},
 	}
 	flags, c := cmd.Flags(), &f.job.given
@@ -82,6 +91,7 @@ func updateCommand() *cobra.Command {
 	flags.StringSliceVar(&c.Rename, "rename", nil, "read a label of IMAGES as another class: LABEL=CLASS, comma-separated (default: capitals and Label Studio's aliases are recognised)")
 	flags.BoolVar(&update.Replace, "replace", false, "IMAGES are the whole collection: drop the old images and classes that it lacks")
 	flags.BoolVar(&exactly, "exactly", false, "continue JOB's own student, even if it has later updates")
+	g.add(flags)
 	f.add(cmd)
 	return cmd
 }

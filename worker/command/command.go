@@ -37,7 +37,7 @@ func Program() config.Program {
 }
 
 func addCommands(root *cobra.Command) {
-	config.AddGroup(root, "Start here", predictCommand(), exportCommand(), serveCommand(), evalCommand())
+	config.AddGroup(root, "Start here", predictCommand(), exportCommand(), serveCommand(), evalCommand(), shipCommand())
 	config.AddGroup(root, "Classes and features", classifyCommand(), extractCommand(), fitHeadCommand(), calibrateCommand())
 	config.AddGroup(root, "Identities", enrollCommand(), identifyCommand(), galleryCommand())
 	config.AddGroup(root, "Examine a model or job", inspectCommand(), verifyCommand(), views.Command(), previewCommand())

@@ -9,6 +9,7 @@ import (
 	"pupil/internal/base/version"
 	"pupil/internal/cli/config"
 	"pupil/internal/learn/face"
+	"pupil/internal/model"
 	"pupil/worker/serve"
 	"pupil/worker/serve/modelserver"
 )
@@ -30,8 +31,9 @@ func serveCommand() *cobra.Command {
 		Long: "Serve provides POST /v1/predict, /v1/classify, /v1/features and /v1/identify. Send images as the body, as a form or\n" +
 			"in JSON. Concurrent requests are batched. The page at / lets you try the model by dropping an image on it.\n" +
 			"/healthz, /readyz and /metrics are for monitoring, and /openapi.json describes the API.\n\n" +
-			"The classifier, gallery, certificate and tokens file are reloaded when they change. Ctrl-C finishes the requests\n" +
-			"in progress and exits. With --log-level debug, each request is logged with its X-Request-ID.\n\n" +
+			"The classifier, gallery, certificate and tokens file are reloaded when they change. If STUDENT is a name of\n" +
+			"`pupil ship`, the server switches to each model that is shipped. Ctrl-C finishes the requests in progress and\n" +
+			"exits. With --log-level debug, each request is logged with its X-Request-ID.\n\n" +
 			"Transformers and students for masks or boxes have different defaults: --batch 1, --timeout 1m, and one thread per\n" +
 			"core, up to --max-images. Those students answer only /v1/predict, with a mask as a PNG in base64. A face network\n" +
 			"has the same defaults, and answers for each face of a photograph; /v1/predict takes the largest.\n\n" +
@@ -98,18 +100,20 @@ func (s *service) run(cmd *cobra.Command, from string) error {
 	o.Faces.Wanted = given(cmd, "faces", cmd.Flags().GetBool)
 	o.TeacherShare, o.Keeping = given(cmd, "teacher-share", cmd.Flags().GetFloat64), keeping(cmd)
 	o.Name, o.Chosen.TeacherQueue = from, changed("teacher-queue")
+	o.Open = func(place string) (*model.Model, error) {
+		m, err := openStudent(cmd, place)
+		if err == nil {
+			m.Int8 = s.options.Int8
+		}
+		return m, err
+	}
 	server, err := modelserver.New(console(cmd), o)
 	if err != nil {
 		return err
 	}
-	m, err := openStudent(cmd, from)
-	if err != nil {
-		return err
-	}
-	m.Int8 = s.options.Int8
 	out := cmd.OutOrStdout()
 	if o.Config.Private { // its parent reads only one stream
 		out = cmd.ErrOrStderr()
 	}
-	return server.Run(cmd.Context(), m, func(url string) { fmt.Fprintf(out, "serving %s on %s\n", from, url) })
+	return server.Run(cmd.Context(), func(url string) { fmt.Fprintf(out, "serving %s on %s\n", from, url) })
 }

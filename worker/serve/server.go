@@ -6,9 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
-	"net/http"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -38,6 +35,8 @@ type Server struct {
 	warned   atomic.Bool  // of classes that Label Studio lacks
 	started  int64        // begins the names of requests
 	numbers  atomic.Int64 // ends them
+
+	successors chan *Server // see HandOver
 }
 
 // New prepares a server: it makes the networks of all workers. classifier and g may be nil; a gallery must be ready.
@@ -47,7 +46,7 @@ func New(m *model.Model, classifier *model.Classifier, g *gallery.Gallery, c Con
 	}
 	s := &Server{
 		config: c, model: m, slots: make(chan struct{}, c.Requests), metrics: newMetrics(), decoders: make(chan struct{}, c.Threads),
-		logger: c.Logger, started: time.Now().UnixMilli(),
+		logger: c.Logger, started: time.Now().UnixMilli(), successors: make(chan *Server),
 	}
 	if c.LabelStudio != "" {
 		s.studio, _ = labelstudio.NewClient(c.LabelStudio, c.LabelStudioToken, c.LabelStudioImages) // Validate has tried
@@ -117,62 +116,4 @@ func (s *Server) together(worker int, batch []*ticket) {
 		}
 		t.done <- a
 	}
-}
-
-// Run serves a listener until ctx ends. Then the server is not ready any more, takes no new connection, and has Config.Drain
-// to answer what has begun. Where somebody asks whether it is ready, it first continues for half of that, so that nobody is sent to it
-// any more when it ends. It closes the listener.
-func (s *Server) Run(ctx context.Context, l net.Listener) error {
-	web := &http.Server{
-		Handler:           s.Handler(),
-		ReadHeaderTimeout: s.config.Timeout,
-		WriteTimeout:      2*s.config.Timeout + time.Second, // it starts when the header has been read, and afresh while the body comes
-		IdleTimeout:       time.Minute,
-		MaxHeaderBytes:    16 << 10,
-		ErrorLog:          slog.NewLogLogger(s.logger.Handler(), slog.LevelDebug),
-	}
-	workers, stop := context.WithCancel(context.WithoutCancel(ctx))
-	var running sync.WaitGroup
-	for i := range s.engines {
-		running.Go(func() { s.batcher.run(workers, i) })
-	}
-	if s.teacher != nil {
-		for _, e := range s.teacher.engines {
-			running.Go(func() { s.teach(workers, e) })
-		}
-	}
-	served := make(chan error, 1)
-	s.ready.Store(true)
-	go func() { served <- web.Serve(l) }()
-	var err error
-	select {
-	case <-ctx.Done():
-		s.ready.Store(false)
-		if s.watched.Load() {
-			s.logger.Info("no longer ready; still serving for a short time", "for", s.config.Drain/2)
-			select {
-			case <-time.After(s.config.Drain / 2):
-			case err = <-served:
-				served <- err
-			}
-		}
-		s.logger.Info("shutting down: finishing the requests in progress", "for", s.config.Drain)
-		if s.teacher != nil { // the student's answer is better than none
-			defer time.AfterFunc(s.config.Drain/2, func() { close(s.teacher.closing) }).Stop()
-		}
-		drain, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.config.Drain)
-		if err = web.Shutdown(drain); err != nil {
-			err = fmt.Errorf("some requests were not answered within %s: %w", s.config.Drain, errors.Join(err, web.Close()))
-		}
-		cancel()
-		<-served
-	case err = <-served:
-	}
-	s.ready.Store(false)
-	stop()
-	running.Wait()
-	for _, e := range s.engines {
-		e.Close()
-	}
-	return err
 }

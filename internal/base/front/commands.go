@@ -55,6 +55,7 @@ Nothing in JOB is changed.`,
 			{"unlabelled DIR", "more images, which the teacher labels"},
 			{"site DIR", "unlabelled images from where the model will be used"},
 			{"replace", "learn only IMAGES, and drop the old images"},
+			{"gate DIR", "ship the new model if it passes on these test images"},
 		},
 	},
 	{
@@ -102,13 +103,14 @@ have labels, the model is also scored.`,
 		Name: "eval", Program: Worker, Group: "Use a model", Summary: "Measure a model, or say which of two to ship",
 		About: `Measure the student of a finished run on its held-out images, or any model on
 labelled images of your own. With --against, compare it with an old model on the
-images that neither has learned; the exit code is 4 if it is clearly worse.`,
+images that neither has learned. The exit code is 0 only if it may be shipped.`,
 		Example: `  pupil eval flowers --html report.html
   pupil eval flowers-2 --against flowers --test new-photos
   pupil eval flowers --best --max-ms 100`,
 		Flags: [][2]string{
 			{"test DIR", "measure on these labelled images"},
 			{"against OLD", "say whether to ship this model or the old one"},
+			{"max-loss N", "with --against, the points that it may lose"},
 			{"html FILE", "write a report with the weakest classes and the mistakes"},
 			{"json", "print the results as JSON"},
 			{"best", "choose the best model now, as pupil train --best does"},
@@ -150,6 +152,7 @@ accuracy and sample code.`,
 	{Name: "extract", Program: Worker, Group: "Networks"},
 	{Name: "fit-head", Program: Worker, Group: "Networks"},
 	{Name: "calibrate", Program: Worker, Group: "Networks"},
+	{Name: "ship", Program: Worker, Group: "Networks"},
 	{Name: "inspect", Program: Worker, Group: "Networks"},
 	{Name: "cache", Program: Coordinator, Group: "Networks"},
 

@@ -53,6 +53,7 @@ type Command struct {
 // Refusal is the error of a worker that has ended by itself, with a message.
 type Refusal struct {
 	Message string
+	Code    int // of its exit
 }
 
 func (r *Refusal) Error() string { return r.Message }
@@ -85,7 +86,7 @@ func (c Command) Run(ctx context.Context) error {
 		if how := kills.Explain(exit, said); how != "" {
 			return fmt.Errorf("the worker %s; give it more, or set GOMAXPROCS=1 so that it works on fewer images at once", how)
 		} else if exit.Exited() {
-			return &Refusal{cmp.Or(said, err.Error())}
+			return &Refusal{cmp.Or(said, err.Error()), exit.ExitCode()}
 		}
 	}
 	return cmp.Or(context.Cause(ctx), err)

@@ -105,8 +105,8 @@ func (s *Service) changes(ctx context.Context, m *model.Model) (all []*change, e
 	return all, err
 }
 
-// checkUnchanged returns an error if a student's folder now has another one. The server does not switch by itself, since the new features would not
-// match those that its clients and galleries have stored.
+// checkUnchanged returns an error if a student's folder now has another one. The server switches only to a model that is shipped, since the new features
+// would not match those that its clients and galleries have stored.
 func checkUnchanged(ctx context.Context, m *model.Model) error {
 	data, err := storage.ReadAll(ctx, m.Folder, nn.ConfigFile, 16<<20)
 	if err != nil {

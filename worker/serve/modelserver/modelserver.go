@@ -1,4 +1,5 @@
-// Package modelserver runs the HTTP server of a model, and reloads its files when they change. It is what pupil serve does.
+// Package modelserver runs the HTTP server of a model, reloads its files when they change, and switches to another model when one is shipped.
+// It is what pupil serve does.
 package modelserver
 
 import (
@@ -19,7 +20,6 @@ import (
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
 	"pupil/internal/job/learned"
-	"pupil/internal/learn/unsure"
 	"pupil/internal/model"
 	"pupil/internal/model/gallery"
 	"pupil/internal/model/inference"
@@ -30,7 +30,9 @@ import (
 type Options struct {
 	inference.Choice // its Head may also be inference.NoHead
 
-	Name             string // of the model, for messages
+	Name string                                   // the model's place, as its user has given it
+	Open func(place string) (*model.Model, error) // opens the model there
+
 	Config           serve.Config
 	Listen           string // host:port
 	Gallery          string // file or URL; "": none
@@ -49,10 +51,14 @@ type Options struct {
 type Service struct {
 	Options
 	console inference.Console
-
-	server  *serve.Server
 	secure  *tls.Config // nil: plain HTTP
-	pair    atomic.Pointer[tls.Certificate]
+	pair    *atomic.Pointer[tls.Certificate]
+
+	// Of one model:
+	place   string // that Name has led to
+	server  *serve.Server
+	files   []*change
+	keepers inference.Keepers
 	present struct {
 		classifier *model.Classifier // nil: none
 		gallery    *gallery.Gallery  // nil: none
@@ -61,7 +67,7 @@ type Service struct {
 
 // New checks the options and reads the tokens and the certificate, which is quicker than opening a model.
 func New(console inference.Console, o Options) (s *Service, err error) {
-	s = &Service{Options: o, console: console}
+	s = &Service{Options: o, console: console, pair: new(atomic.Pointer[tls.Certificate])}
 	if o.Config.Private {
 		s.liftLimits()
 	}
@@ -86,37 +92,11 @@ func (s *Service) checkAddress() error {
 	return nil
 }
 
-// Run serves a model until ctx ends. It calls listening with the server's URL.
-func (s *Service) Run(ctx context.Context, m *model.Model, listening func(url string)) error {
-	if err := cmp.Or(s.Check(m), inference.NeedsFeatures(m, "gallery", s.Gallery != "")); err != nil {
-		return err
-	}
-	if m.Config.Transformer.Depth > 0 || m.Dense() {
-		s.spread()
-	}
-	s.Words.Threads = s.Config.Threads
-	changes, err := s.changes(ctx, m)
+// Run serves the model until ctx ends. It calls listening with the server's URL.
+func (s *Service) Run(ctx context.Context, listening func(url string)) error {
+	first, err := s.load(ctx, s.resolve())
 	if err != nil {
 		return err
-	}
-	if s.present.classifier, err = s.classifier(ctx, m); err != nil {
-		return err
-	}
-	if s.present.gallery, err = s.openGallery(ctx, m); err != nil {
-		return err
-	}
-	if err := s.chooseFaces(ctx, m); err != nil {
-		return err
-	}
-	keepers, err := s.prepareKeeping(m)
-	if err != nil {
-		return err
-	}
-	if s.server, err = serve.New(m, s.present.classifier, s.present.gallery, s.Config); err != nil {
-		return err
-	}
-	if memory := system.UsableMemory(); memory > 0 {
-		s.server.LimitMemory(spare(memory))
 	}
 	l, url, err := s.listen()
 	if err != nil {
@@ -125,15 +105,47 @@ func (s *Service) Run(ctx context.Context, m *model.Model, listening func(url st
 	listening(url)
 	serving, end := context.WithCancel(context.WithoutCancel(ctx)) // images are still kept during the shutdown
 	var beside sync.WaitGroup
-	beside.Go(func() { s.follow(serving, changes) })
-	for _, keeper := range []*unsure.Keeper{keepers.Unsure, keepers.Site} {
-		if keeper != nil {
-			beside.Go(func() { keeper.Run(serving) })
-		}
-	}
+	beside.Go(func() { s.attend(serving, first) })
 	defer beside.Wait()
 	defer end()
-	return s.server.Run(ctx, l)
+	return first.server.Run(ctx, l)
+}
+
+// load returns a copy of the service that is ready to answer with the model in a place.
+func (s Service) load(ctx context.Context, place string) (*Service, error) {
+	m, err := s.Open(place)
+	if err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(s.Check(m), inference.NeedsFeatures(m, "gallery", s.Gallery != "")); err != nil {
+		return nil, err
+	}
+	if m.Config.Transformer.Depth > 0 || m.Dense() {
+		s.spread()
+	}
+	s.place, s.Words.Threads = place, s.Config.Threads
+	if s.files, err = s.changes(ctx, m); err != nil {
+		return nil, err
+	}
+	if s.present.classifier, err = s.classifier(ctx, m); err != nil {
+		return nil, err
+	}
+	if s.present.gallery, err = s.openGallery(ctx, m); err != nil {
+		return nil, err
+	}
+	if err := s.chooseFaces(ctx, m); err != nil {
+		return nil, err
+	}
+	if s.keepers, err = s.prepareKeeping(m); err != nil {
+		return nil, err
+	}
+	if s.server, err = serve.New(m, s.present.classifier, s.present.gallery, s.Config); err != nil {
+		return nil, err
+	}
+	if memory := system.UsableMemory(); memory > 0 {
+		s.server.LimitMemory(spare(memory))
+	}
+	return &s, nil
 }
 
 // spare returns how many of some bytes of memory the networks leave for requests. A quarter is kept back for garbage and for the program's code.
