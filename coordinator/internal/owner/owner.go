@@ -129,17 +129,25 @@ func (c *Claim) Check(ctx context.Context, url string) (Mark, error) {
 
 // Watch is Check that takes the time to be sure: ErrTaken means that the other cluster has renewed its mark.
 func (c *Claim) Watch(ctx context.Context, url string) error {
-	const pause = time.Second / 4
-	first, err := c.Check(ctx, url)
-	for m, waited := first, time.Duration(0); errors.Is(err, ErrTaken) && m.Beat == first.Beat; waited += pause {
+	return c.watch(ctx, func() (Mark, error) { return c.Check(ctx, url) })
+}
+
+// watch repeats a check until the mark changes or has lapsed. The time of the reads counts too. A long gap counts only in part, since the whole machine may
+// have been frozen, and the other coordinator with it.
+func (c *Claim) watch(ctx context.Context, check func() (Mark, error)) error {
+	const pause, longest = time.Second / 4, time.Second
+	first, err := check()
+	for m, waited := first, time.Duration(0); errors.Is(err, ErrTaken) && m.Beat == first.Beat; {
 		if waited >= lapse {
 			c.lapsed.Store(m.Beat, true)
 			return nil
 		}
+		began := time.Now()
 		if err := sleep.For(ctx, pause); err != nil {
 			return err
 		}
-		m, err = c.Check(ctx, url)
+		m, err = check()
+		waited += min(time.Since(began), longest)
 	}
 	return err
 }
