@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"pupil/internal/base/plain"
 	"pupil/internal/zoo/hubref"
+	"pupil/internal/zoo/origin"
 )
 
 const maxListing = 32 << 20
@@ -122,7 +122,7 @@ func parseListing(data []byte) *listing {
 		return nil
 	}
 	card, _ := info.Card.(map[string]any)
-	l := &listing{Commit: info.SHA, Licence: licence(words(card["license"]), words(card["license_name"]))}
+	l := &listing{Commit: info.SHA, Licence: origin.Licence(words(card["license"]), words(card["license_name"]))}
 	for _, f := range info.Siblings {
 		if hubref.Safe(f.Name) {
 			l.Files = append(l.Files, f.Name)
@@ -144,27 +144,4 @@ func words(value any) string {
 		}
 	}
 	return strings.Join(all, ", ")
-}
-
-// licence returns a printable licence name. For a licence that the hub does not know, a model card says "other" and gives the name in a second key.
-func licence(id, name string) string {
-	if id == "other" || id == "" {
-		id = cmp.Or(name, id)
-	}
-	return fmt.Sprintf("%.100s", plain.Text(id))
-}
-
-// cardLicence finds the licence in the front matter of a README.md.
-func cardLicence(readme string) string {
-	values := map[string]string{}
-	front, ok := strings.CutPrefix(strings.TrimLeft(readme, "\ufeff \r\n"), "---")
-	front, _, closed := strings.Cut(front, "\n---")
-	if !ok || !closed {
-		return ""
-	}
-	for line := range strings.Lines(front) {
-		key, value, _ := strings.Cut(line, ":")
-		values[key] = strings.Trim(value, " \t\r\n\"'")
-	}
-	return licence(values["license"], values["license_name"])
 }

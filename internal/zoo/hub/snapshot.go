@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"pupil/internal/zoo/hubref"
+	"pupil/internal/zoo/origin"
 	"pupil/storage"
 	"pupil/storage/dir"
 )
@@ -46,8 +47,23 @@ func (s *Snapshot) Licence() string {
 	if s.listing != nil {
 		return s.listing.Licence
 	}
-	readme, _ := readSmall(s.cache.pointer(s.commit, "README.md"), 1<<20)
-	return cardLicence(string(readme))
+	readme, _ := readSmall(s.cache.pointer(s.commit, origin.CardFile), 1<<20)
+	return origin.InCard(string(readme))
+}
+
+// CachedLicence is the Licence of the model at an address, as far as the cache knows it. It asks no hub.
+func CachedLicence(ctx context.Context, address string) string {
+	ref, malformed := hubref.Parse(address)
+	client, err := FromEnvironment()
+	if malformed != nil || err != nil {
+		return ""
+	}
+	client.Offline = true
+	s, err := client.Open(ctx, hubref.Ref{Repo: ref.Repo, Revision: ref.Revision}, func(string) bool { return true })
+	if err != nil {
+		return ""
+	}
+	return s.Licence()
 }
 
 // file is the name of a key in the repository.

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"pupil/internal/base/progress"
+	"pupil/internal/zoo/origin"
 )
 
 // Address is where torchvision's weights lie, and Mirror the variable that names another place.
@@ -35,8 +36,12 @@ var files = map[string]string{
 	"yolox_tiny": "yolox_tiny.onnx",
 }
 
-// yoloxAddress is where Megvii publishes YOLOX, trained on COCO, under Apache-2.0.
-const yoloxAddress = "https://github.com/Megvii-BaseDetection/YOLOX/releases/download/0.1.1rc0/"
+// Megvii publishes YOLOX, trained on COCO, at yoloxAddress.
+const (
+	yoloxRelease = "0.1.1rc0"
+	yoloxLicence = "apache-2.0"
+	yoloxAddress = "https://github.com/Megvii-BaseDetection/YOLOX/releases/download/" + yoloxRelease + "/"
+)
 
 // yoloxSums are the SHA-256 of its files, whose names lack them.
 var yoloxSums = map[string]string{
@@ -52,6 +57,26 @@ func Names() []string { return slices.Sorted(maps.Keys(files)) }
 
 // Known reports whether Find takes a name.
 func Known(name string) bool { return files[name] != "" }
+
+// Source describes the weights of a name. The revision of torchvision's is the start of their SHA-256, and they come without a licence.
+func Source(name string) origin.Source {
+	file := files[name]
+	if sum, yolox := yoloxSums[file]; yolox {
+		return origin.Source{Role: origin.Weights, Name: name, Revision: yoloxRelease, SHA256: sum, Licence: yoloxLicence}
+	}
+	digits := strings.TrimSuffix(strings.TrimPrefix(file, name+"-"), ".pth")
+	return origin.Source{Role: origin.Weights, Name: "torchvision://" + name, Revision: digits, Licence: origin.Unknown}
+}
+
+// NameOf returns the name of the weights whose file has a SHA-256, or "".
+func NameOf(sha256 string) string {
+	for _, name := range Names() {
+		if s := Source(name); strings.HasPrefix(sha256, cmp.Or(s.SHA256, s.Revision)) {
+			return name
+		}
+	}
+	return ""
+}
 
 // Progress is told how many of a file's bytes are there, and how many it has; 0: not known.
 type Progress func(done, total int64)

@@ -131,8 +131,18 @@ func Prompt(about string) string {
 	return "a photo of a {}."
 }
 
+// all are the default teachers and students.
+var all = append([]Model{DINOv2, DINOv2Base, SigLIP, OWLViT, MediumStudent, SmallStudent}, Students...)
+
 // Has reports whether a pinned address is that of a default teacher or student.
 func Has(address string) bool {
-	all := append([]Model{DINOv2, DINOv2Base, SigLIP, OWLViT, MediumStudent, SmallStudent}, Students...)
 	return slices.ContainsFunc(all, func(m Model) bool { return m.Is(address) })
+}
+
+// LicenceOf returns the licence of the default model with an Address, as the hub names it; "": it is another model.
+func LicenceOf(address string) string {
+	if i := slices.IndexFunc(all, func(m Model) bool { return m.Address() == address }); i >= 0 {
+		return strings.ToLower(all[i].Licence)
+	}
+	return ""
 }

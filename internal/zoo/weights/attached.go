@@ -11,6 +11,9 @@ import (
 // StandInMetadata is the key of Model.StandIn in an exported file.
 const StandInMetadata = "pupil.teacher"
 
+// studentMetadata is a key that every exported file has.
+const studentMetadata = "pupil.student"
+
 var errOneWay = fmt.Errorf("%w: this export is folded, or from an older version; give the student's folder, or export it again without --fold", ErrUnknown)
 
 // isOneWay recognises an export of a convolutional network that cannot be opened: it has lost its batch norms, or has a detector but no description.
@@ -20,7 +23,7 @@ func isOneWay(f *safetensors.File) bool {
 	return isOwnExport(f) && f.Metadata[ConfigMetadata] == "" && (folded || detector)
 }
 
-func isOwnExport(f *safetensors.File) bool { return f.Metadata["pupil.student"] != "" }
+func isOwnExport(f *safetensors.File) bool { return f.Metadata[studentMetadata] != "" }
 
 // detach takes out of a file of pupil export what is not part of the network; nil: there is nothing.
 func detach(f *safetensors.File) *safetensors.File {

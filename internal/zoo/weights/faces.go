@@ -9,14 +9,25 @@ import (
 type faceNetwork struct {
 	file, sha256 string
 	centred      bool // pixels go from -1 to 1; else from 0 to 255
+	licence      string
 }
+
+const insightFaceLicence = "non-commercial research only"
 
 // faceNetworks are prepared as OpenCV's FaceRecognizerSF prepares SFace, and as InsightFace's ArcFaceONNX prepares the others.
 var faceNetworks = []faceNetwork{
-	{"face_recognition_sface_2021dec.onnx", "0ba9fbfa01b5270c96627c4ef784da859931e02f04419c829e83484087c34e79", false},
-	{"w600k_mbf.onnx", "9cc6e4a75f0e2bf0b1aed94578f144d15175f357bdc05e815e5c4a02b319eb4f", true},
-	{"w600k_r50.onnx", "4c06341c33c2ca1f86781dab0e829f88ad5b64be9fba56e56bc9ebdefc619e43", true},
-	{"glintr100.onnx", "4ab1d6435d639628a6f3e5008dd4f929edf4c4124b1a7169e1048f9fef534cdf", true},
+	{"face_recognition_sface_2021dec.onnx", "0ba9fbfa01b5270c96627c4ef784da859931e02f04419c829e83484087c34e79", false, "apache-2.0"},
+	{"w600k_mbf.onnx", "9cc6e4a75f0e2bf0b1aed94578f144d15175f357bdc05e815e5c4a02b319eb4f", true, insightFaceLicence},
+	{"w600k_r50.onnx", "4c06341c33c2ca1f86781dab0e829f88ad5b64be9fba56e56bc9ebdefc619e43", true, insightFaceLicence},
+	{"glintr100.onnx", "4ab1d6435d639628a6f3e5008dd4f929edf4c4124b1a7169e1048f9fef534cdf", true, insightFaceLicence},
+}
+
+// faceNetworkOf finds a network by the SHA-256 of its file.
+func faceNetworkOf(sum string) (_ faceNetwork, known bool) {
+	if i := slices.IndexFunc(faceNetworks, func(n faceNetwork) bool { return n.sha256 == sum }); i >= 0 {
+		return faceNetworks[i], true
+	}
+	return faceNetwork{}, false
 }
 
 // arcFaceLandmarks are where both libraries align faces to.

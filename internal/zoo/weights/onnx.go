@@ -52,13 +52,13 @@ func (m *Model) openONNX(ctx context.Context, c content, b sidecars, o Options) 
 		return mark{errors.New("it is an exported cascade, which only other programs can run; give the folder that it was exported from"), ErrUnknown}
 	}
 	b = b.preferNested()
-	m.Digest, m.Config = b.digest(m, c.sum), Config{Architecture: arch.ONNX, Width: 1}
+	m.Digest, m.Config, m.metadata = b.digest(m, c.sum), Config{Architecture: arch.ONNX, Width: 1}, f.Metadata
 	if is, err := m.openYOLOX(f, b.config); is || o.Bare {
 		return err
 	}
 	notes := m.Notes
 	err = m.describeONNX(f, c.sum, b, o.Earlier) // a config.json may take features from a detector
-	if err != nil && onnxgraph.SeemsToDetect(f) && (f.Metadata["pupil.student"] == "" || f.Metadata["task"] == "detect") {
+	if err != nil && onnxgraph.SeemsToDetect(f) && (f.Metadata[studentMetadata] == "" || f.Metadata["task"] == "detect") {
 		m.Notes = notes
 		err = m.openUltralytics(f, b.config)
 	}
@@ -197,11 +197,11 @@ The network gets (x - mean) / std of pixels x from 0 to 1, so for 0 to 255 give 
 func (m *Model) recogniseONNX(f *onnxfile.File, sum string) error {
 	c, says := &m.Config, f.Metadata
 	m.StandIn = says[StandInMetadata]
-	if i := slices.IndexFunc(faceNetworks, func(n faceNetwork) bool { return n.sha256 == sum }); i >= 0 {
-		c.Normalize, c.Landmarks = faceNetworks[i].normalize(), slices.Clone(arcFaceLandmarks)
+	if n, known := faceNetworkOf(sum); known {
+		c.Normalize, c.Landmarks = n.normalize(), slices.Clone(arcFaceLandmarks)
 		return nil
 	}
-	if says["pupil.student"] == "" {
+	if says[studentMetadata] == "" {
 		return nil
 	}
 	if task := says["pupil.task"]; task != "" {

@@ -72,6 +72,9 @@ type Model struct {
 	text     func() (*arch.Text, []safetensors.Tensor, error)
 	pinned   string // see Pinned
 
+	fileSum  string            // SHA-256 of the File, once it has been read
+	metadata map[string]string // of that file
+
 	imageTower *safetensors.File // the tensors of a transformer that are in use, as its file has them
 	whole      string            // see source
 }
@@ -95,6 +98,7 @@ func (locate Locator) Open(ctx context.Context, address string, o Options) (*Mod
 	if err != nil {
 		return nil, err
 	}
+	m.fileSum = c.sum
 	if err := m.checkUpload(ctx, c.sum); err != nil {
 		return nil, err
 	}
@@ -128,7 +132,7 @@ func (locate Locator) Open(ctx context.Context, address string, o Options) (*Mod
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", where, err)
 	}
-	m.Attached, m.StandIn = detach(f), f.Metadata[StandInMetadata]
+	m.Attached, m.StandIn, m.metadata = detach(f), f.Metadata[StandInMetadata], f.Metadata
 	transformer, err := m.reviseTransformer(f, b, cmp.Or(m.whole, c.sum), o)
 	if !transformer {
 		err = m.revise(f, b, c.sum, o)

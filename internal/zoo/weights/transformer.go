@@ -11,6 +11,7 @@ import (
 	"pupil/internal/base/schema"
 	"pupil/internal/net/arch"
 	"pupil/internal/zoo/hubref"
+	"pupil/internal/zoo/origin"
 	"pupil/internal/zoo/tokenizer"
 	"pupil/storage"
 	"pupil/storage/safetensors"
@@ -97,9 +98,14 @@ func (m *Model) Text() (*arch.Text, []safetensors.Tensor, error) {
 	return m.text()
 }
 
-// AllFiles are the Files, a student's history and origin, and the files of the tokenizer if the model has a text tower.
+// AllFiles are the Files, a student's history and origin, a card that states a licence, and the files of the tokenizer if the model has a text tower.
 func (m *Model) AllFiles(ctx context.Context) ([]string, error) {
-	names, optional := slices.Clone(m.Files), []string{learnedFile, OriginFile}
+	names, optional := slices.Clone(m.Files), []string{learnedFile, OriginFile, origin.File}
+	if licence, err := m.statedLicence(ctx); err != nil {
+		return nil, err
+	} else if licence != "" {
+		names = append(names, origin.CardFile)
+	}
 	if _, _, err := m.Text(); err == nil {
 		optional = append(optional, tokenizer.Files...)
 	}

@@ -46,7 +46,7 @@ func (m *Model) openUltralytics(f *onnxfile.File, config []byte) error {
 	if m.Convention == yolo.V8 && f.Metadata["author"] != "Ultralytics" && f.Metadata["imgsz"] == "" {
 		m.Convention = yolo.Generic
 	}
-	if f.Metadata["pupil.student"] != "" {
+	if f.Metadata[studentMetadata] != "" {
 		m.Convention, m.Config.Background = yolo.Exported, f.Metadata["image.background"]
 		if json.Unmarshal([]byte(cmp.Or(f.Metadata["image.levels"], "null")), &m.Config.Levels) != nil {
 			return errors.New("its metadata image.levels is damaged")
