@@ -163,6 +163,7 @@ type Submission struct {
 	Planning *phases.Timeline `json:"planning,omitempty"` // the client's phases, with which the run's timeline begins
 
 	Settings *[]string `json:"settings,omitempty"` // for the run's record; see wire.Record
+	Command  string    `json:"command,omitempty"`  // likewise
 
 	Deadline *Deadline `json:"deadline,omitempty"` // nil: the job keeps its length, as it does after any later Resume
 }

@@ -8,6 +8,7 @@ import (
 
 	"pupil/coordinator/run/local"
 	"pupil/internal/cli/config"
+	"pupil/internal/job/card"
 	"pupil/internal/job/wire"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
@@ -62,6 +63,9 @@ func exportCheckpoint() *cobra.Command {
 				}
 				return err
 			})
+			if err == nil {
+				_, err = card.Refresh(cmd.Context(), storage.Prefix(to, wire.StudentFolder))
+			}
 			if err != nil {
 				return err
 			}

@@ -161,6 +161,7 @@ func (f *jobFlags) config(cmd *cobra.Command, images, folder string) (c plan.Con
 		return c, err
 	}
 	cmd.Flags().Visit(func(given *pflag.Flag) { c.Stated = append(c.Stated, given.Name) })
+	c.Command = config.PublicCommand(cmd)
 	err = checkJobFlags(cmd, &c)
 	return c, err
 }

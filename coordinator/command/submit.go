@@ -148,6 +148,7 @@ func submit(cmd *cobra.Command, file string, f submitFlags) error {
 		return there.Submit(cmd.Context(), api.Submission{
 			Run: f.run, Spec: spec, Storage: f.storage, MinWorkers: f.minWorkers, Workers: f.workers,
 			MaxWorkers: f.maxWorkers, Resume: f.resume, Evaluate: f.evaluate, Settings: settings.OfRun(cmd.Context(), file, f.set, spec, there.Notice).Recorded(),
+			Command: settings.CommandOf(cmd.Context(), file, f.set),
 		})
 	})
 }

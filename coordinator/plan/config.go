@@ -60,6 +60,8 @@ type Config struct {
 	// value here or are among these.
 	Stated []string `json:"-"`
 
+	Command string `json:"-"` // that asks for the job, as the student's card is to have it; "": not known
+
 	MaxMilliseconds float64 // that the student may take per image, on one thread of this machine; 0: any number
 	MaxMegabytes    float64 // of its model.safetensors; 0: any number
 

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -24,11 +23,13 @@ import (
 	"pupil/internal/job/wire"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
+	"pupil/internal/net/nn"
 	"pupil/internal/net/qat"
 	"pupil/internal/task/tasks"
 	"pupil/internal/zoo/hub"
 	"pupil/internal/zoo/hubref"
 	"pupil/internal/zoo/lookup"
+	"pupil/internal/zoo/origin"
 	"pupil/internal/zoo/pretrained"
 	"pupil/internal/zoo/stock"
 	"pupil/internal/zoo/weights"
@@ -45,6 +46,7 @@ type library struct {
 	request
 	opened    map[stock.Model]*recipe.Model
 	histories map[string]learned.History // of the opened models, by their locations
+	origins   map[string]origin.Sources  // likewise
 	copies    map[string]*duplicate.Set  // of their images, likewise
 	noHub     error                      // why the hub has not answered; nil: it has, or has not been asked
 }
@@ -191,7 +193,11 @@ func (l *library) open(ctx context.Context, flag, address, folder string) (*reci
 	if err != nil {
 		return nil, usage.Errorf("%s: %w", flag, err)
 	}
-	model.Student = trainedByPupil(found)
+	sources, err := learned.OriginOfWeights(ctx, found)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", flag, err)
+	}
+	model.Student = found.TrainedByPupil()
 	model.Tuned = model.Student && (record == nil || record.Spec.Student.FreezeNorms)
 	if c.Normalize != nil {
 		model.Mean, model.Std = slices.Clone(c.Normalize.Mean), slices.Clone(c.Normalize.Std)
@@ -209,11 +215,11 @@ func (l *library) open(ctx context.Context, flag, address, folder string) (*reci
 			return nil, fmt.Errorf("%s: %w", flag, err)
 		}
 	} else if !lookup.Name(address) && !strings.Contains(address, "://") {
-		if model.Location, err = l.keep(ctx, found, history, address, folder); err != nil {
+		if model.Location, err = l.keep(ctx, found, history, sources, address, folder); err != nil {
 			return nil, fmt.Errorf("%s: copy the weights into the job folder: %w", flag, err)
 		}
 	}
-	l.histories[model.Location] = history
+	l.histories[model.Location], l.origins[model.Location] = history, sources
 	if record != nil {
 		if l.copies[model.Location], err = learned.Copies(ctx, found.Folder); err != nil {
 			return nil, fmt.Errorf("%s: %w", flag, err)
@@ -222,11 +228,9 @@ func (l *library) open(ctx context.Context, flag, address, folder string) (*reci
 	return model, nil
 }
 
-func trainedByPupil(m *weights.Model) bool { return bytes.Contains(m.Written, []byte(`"provenance"`)) }
-
 // pastOf returns what a model has learned, and the record of its run if it is still in that run's folder.
 func pastOf(ctx context.Context, m *weights.Model) (h learned.History, record *wire.Record, err error) {
-	if h, err = learned.Read(ctx, m.Folder); err != nil || !trainedByPupil(m) {
+	if h, err = learned.Read(ctx, m.Folder); err != nil || !m.TrainedByPupil() {
 		return h, nil, err
 	}
 	h.Incomplete = h.Incomplete || len(h.Images) == 0 // as for an exported file
@@ -243,8 +247,8 @@ func costOf(g *graph.Graph) (weights, multiplyAdds int64) {
 	return weights, multiplyAdds
 }
 
-// keep copies a model with its history into the job's folder, so that the folder can be moved, and returns its path there.
-func (l *library) keep(ctx context.Context, found *weights.Model, history learned.History, address, folder string) (string, error) {
+// keep copies a model with its history and its sources into the job's folder, so that the folder can be moved, and returns its path there.
+func (l *library) keep(ctx context.Context, found *weights.Model, history learned.History, sources origin.Sources, address, folder string) (string, error) {
 	info, err := os.Stat(address)
 	if err != nil {
 		return "", err
@@ -263,10 +267,18 @@ func (l *library) keep(ctx context.Context, found *weights.Model, history learne
 			return "", err
 		}
 	}
-	if err := l.work.writeHistory(ctx, folder, history); err != nil || info.IsDir() {
+	if err := cmp.Or(l.work.writeHistory(ctx, folder, history), l.work.writeOrigin(ctx, folder, found.File, sources)); err != nil || info.IsDir() {
 		return folder, err
 	}
 	return path.Join(folder, found.File), nil
+}
+
+// openCut opens a network that has been cut from another and saved in a folder of the workspace, and gives it the sources of that other one.
+func (l *library) openCut(ctx context.Context, role, folder string, whole *recipe.Model) (*recipe.Model, error) {
+	if err := l.work.writeOrigin(ctx, folder, nn.WeightsFile, l.origins[whole.Location]); err != nil {
+		return nil, err
+	}
+	return l.open(ctx, role, l.work.path(folder), folder)
 }
 
 // localPath turns the URL of a file on this machine into its path, so that a new job gets its own copy.

@@ -17,6 +17,7 @@ import (
 	"pupil/internal/learn/featurecache"
 	"pupil/internal/ops/phases"
 	"pupil/internal/task"
+	"pupil/internal/zoo/origin"
 	"pupil/internal/zoo/stock"
 )
 
@@ -40,7 +41,8 @@ func newPlanner(c Config, work workspace, here func(request) (machine, speed)) p
 	p.executor = newExecutor(p.request, here)
 	p.budget.start(p.executor.now)
 	p.models = &library{
-		request: p.request, opened: map[stock.Model]*recipe.Model{}, histories: map[string]learned.History{}, copies: map[string]*duplicate.Set{},
+		request: p.request, opened: map[stock.Model]*recipe.Model{},
+		histories: map[string]learned.History{}, origins: map[string]origin.Sources{}, copies: map[string]*duplicate.Set{},
 	}
 	return p
 }

@@ -183,7 +183,7 @@ func (p planner) cut(ctx context.Context, n *shrinker.Network, teacher recipe.Mo
 	if bar.Close(); err != nil {
 		return nil, err
 	}
-	start, err := p.models.open(ctx, "the cut teacher", p.work.path(startFolder), startFolder)
+	start, err := p.models.openCut(ctx, "the cut teacher", startFolder, &teacher)
 	if err == nil {
 		start.Mean, start.Std = teacher.Mean, teacher.Std
 	}
@@ -260,7 +260,7 @@ func (p planner) cutToBudget(ctx context.Context, d draft) (*recipe.Model, error
 	if err := errors.Join(p.work.write(ctx, cutFolder, fitted.Save), p.work.writeHistory(ctx, cutFolder, p.models.history(whole))); err != nil {
 		return nil, err
 	}
-	start, err := p.models.open(ctx, "the cut student", p.work.path(cutFolder), cutFolder)
+	start, err := p.models.openCut(ctx, "the cut student", cutFolder, whole)
 	if err != nil {
 		return nil, err
 	}

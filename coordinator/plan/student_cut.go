@@ -41,7 +41,7 @@ func (p planner) cutToLimit(ctx context.Context, d draft, whole *recipe.Model, c
 	if err := errors.Join(p.work.write(ctx, cutFolder, save), p.work.writeHistory(ctx, cutFolder, p.models.history(whole))); err != nil {
 		return nil, c, err
 	}
-	start, err := p.models.open(ctx, "the cut student", p.work.path(cutFolder), cutFolder)
+	start, err := p.models.openCut(ctx, "the cut student", cutFolder, whole)
 	if err != nil {
 		return nil, c, err
 	}

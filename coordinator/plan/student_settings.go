@@ -180,7 +180,8 @@ func planKeeping(ctx context.Context, own Config, work workspace, here func(requ
 		if len(refused) == 0 && err != nil {
 			return nil, explainKept(kept, err)
 		} else if len(refused) == 0 {
-			return result, work.write(ctx, "", slices.Concat(kept, own.limitFlags()).Only(settings.Limits...).With("set", settings.Lasting(c.Set)...).Write)
+			flags := slices.Concat(kept, own.limitFlags()).Only(settings.Limits...).With("set", settings.Lasting(c.Set)...)
+			return result, work.write(ctx, "", settings.Made{Flags: flags, Command: c.Command}.Write)
 		}
 		kept = slices.DeleteFunc(kept, func(flag string) bool { return slices.Contains(refused, flag) })
 		instead := ""

@@ -12,6 +12,7 @@ import (
 	"pupil/internal/job"
 	"pupil/internal/job/learned"
 	"pupil/internal/zoo/lookup"
+	"pupil/internal/zoo/origin"
 	"pupil/storage"
 	"pupil/storage/dir"
 )
@@ -68,6 +69,11 @@ func (w workspace) writeHistory(ctx context.Context, folder string, h learned.Hi
 		return nil
 	}
 	return w.write(ctx, folder, h.Write)
+}
+
+// writeOrigin leaves the sources of a file of weights in its folder.
+func (w workspace) writeOrigin(ctx context.Context, folder, file string, s origin.Sources) error {
+	return w.write(ctx, folder, func(ctx context.Context, b storage.Bucket) error { return s.Write(ctx, b, file) })
 }
 
 // place is where a model is while the job's folder is being made.

@@ -234,7 +234,7 @@ func (s *server) place(ctx context.Context, sub *cluster.Submission, in api.Subm
 func (s *server) record(ctx context.Context, b storage.Bucket, sub cluster.Submission, in api.Submission) error {
 	return put(ctx, b, wire.Record{
 		Job: sub.Spec.Name, Digest: sub.Digest, Version: s.config.Version, Created: time.Now().UTC(), Spec: sub.Spec, Models: in.Models, Evaluate: in.Evaluate,
-		Submitter: sub.Submitter, Queue: queueOf(sub), Settings: in.Settings,
+		Submitter: sub.Submitter, Queue: queueOf(sub), Settings: in.Settings, Command: in.Command,
 	})
 }
 

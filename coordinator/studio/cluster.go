@@ -11,7 +11,6 @@ import (
 	"pupil/coordinator/api"
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/plan"
-	"pupil/coordinator/plan/settings"
 	"pupil/coordinator/run/local"
 	"pupil/coordinator/run/remote"
 	"pupil/internal/evaluate"
@@ -67,7 +66,7 @@ func (s *Studio) trainOnCluster(ctx context.Context, there remote.Client, w *req
 	known, err := there.Find(ctx, name)
 	if known == nil && err == nil {
 		s.change(func(t *Training) { t.Stage = stagePreparing })
-		err = there.SubmitPlanned(ctx, name, c.Spec, settings.OfRun(ctx, c.JobFile, c.Overrides, c.Spec, s.notice), w.Made)
+		err = there.SubmitPlanned(ctx, name, c.Spec, c.JobFile, c.Overrides, w.Made)
 	}
 	if err != nil {
 		return err

@@ -17,6 +17,7 @@ import (
 	"pupil/internal/base/system"
 	"pupil/internal/cli/workercmd"
 	"pupil/internal/data/splitname"
+	"pupil/internal/job/card"
 	"pupil/internal/job/wire"
 	"pupil/internal/learn/featurecache"
 	"pupil/internal/model/inference"
@@ -183,7 +184,14 @@ func (s *Studio) copyStudent(ctx context.Context, number int, folder string, n n
 	if err := os.CopyFS(folder, os.DirFS(s.project.training(number, runFolder, wire.StudentFolder))); err != nil || len(changes) == 0 {
 		return err
 	}
-	return renameClasses(ctx, folder, changes)
+	if err := renameClasses(ctx, folder, changes); err != nil {
+		return err
+	}
+	copied, err := openFolder(ctx, folder)
+	if err == nil {
+		_, err = card.Refresh(ctx, copied)
+	}
+	return err
 }
 
 // renameClasses changes a student's config.json. That changes its digest, by which its other files know it.

@@ -38,7 +38,7 @@ func (s *Studio) prepare(ctx context.Context, there *remote.Client, number int, 
 		Stated:  []string{"matters"}, // so that the page's choice replaces that of an old student
 		Version: s.config.Version, Logger: s.config.Logger, WorkerBinary: s.config.Worker,
 		Notice:   func(text string) { s.notice(strings.ReplaceAll(text, linked+string(filepath.Separator), "")) },
-		Progress: s.meter, Unmapped: true,
+		Progress: s.meter, Unmapped: true, Command: "pupil studio FOLDER",
 	}
 	c.Train = project.ShortRuns(c)
 	s.change(func(t *Training) { t.Doing = "waiting for the teacher" })

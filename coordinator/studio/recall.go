@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 
+	"pupil/internal/job/card"
 	"pupil/internal/learn/confidence"
 	"pupil/internal/model"
 	"pupil/internal/model/inference"
@@ -135,6 +136,9 @@ func (s *Studio) giveRecalls(ctx context.Context, number int, wanted confidence.
 		m, c, err := openClassifier(ctx, folder)
 		if err == nil && c != nil {
 			err = m.SaveRecalls(ctx, c, own.Of(c.Classes))
+		}
+		if err == nil && c != nil {
+			_, err = card.Refresh(ctx, m.Folder)
 		}
 		if err != nil {
 			return err

@@ -9,6 +9,7 @@ import (
 
 	"pupil/internal/base/usage"
 	"pupil/internal/job"
+	"pupil/internal/job/card"
 	"pupil/internal/job/wire"
 	"pupil/internal/learn/cascade"
 	"pupil/internal/learn/confidence"
@@ -230,8 +231,10 @@ func (c *contest) compareScores(ctx context.Context, t task.Targeted, student *t
 	if err != nil {
 		return err
 	}
-	_, teacher, err := teach.CrossScore(t, c.classes, c.head.Examples(held))
+	examples := c.head.Examples(held)
+	scorer, teacher, err := teach.CrossScore(t, c.classes, examples)
 	if teacher != nil {
+		c.figures.offered[job.BestTeacher] = card.OfScore(*teacher, card.PartsOf(scorer, len(examples)), c.classes)
 		c.choice.Models[0].Figure, c.choice.Models[1].Figure, c.choice.Images = student.Figure, teacher.Figure, teacher.Images
 		c.options.Lead = new(teacher.Skill() - student.Skill())
 	}
@@ -316,6 +319,7 @@ func (c *contest) scored(o wire.Offer, held []pair, threshold float64) wire.Offe
 		o.Agreement = new(frequency.Mean(matches(answers, teachers), truths(held), false))
 	} else {
 		c.rate(&o, answers, truths(held))
+		c.noteAnswers(o.Model, answers, truths(held))
 	}
 	return o
 }

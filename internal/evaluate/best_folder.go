@@ -8,6 +8,8 @@ import (
 
 	"pupil/internal/base/subset"
 	"pupil/internal/job"
+	"pupil/internal/job/card"
+	"pupil/internal/job/learned"
 	"pupil/internal/job/runfile"
 	"pupil/internal/job/wire"
 	"pupil/internal/learn/cascade"
@@ -16,6 +18,7 @@ import (
 	"pupil/internal/model"
 	"pupil/internal/net/nn"
 	"pupil/internal/task"
+	"pupil/internal/zoo/origin"
 	"pupil/storage"
 	"pupil/storage/location"
 )
@@ -35,13 +38,13 @@ func (c *contest) deliver(ctx context.Context) (err error) {
 	}
 	var files []string
 	for _, o := range listed {
-		if o.Key != nn.ConfigFile && runfile.Is(wire.StudentFolder+"/"+o.Key) {
+		if o.Key != nn.ConfigFile && o.Key != card.File && runfile.Is(wire.StudentFolder+"/"+o.Key) {
 			files = append(files, o.Key)
 		}
 	}
 	behind := cascade.TeacherFolder + "/"
-	earlier := []string{nn.ConfigFile, cascade.File, cascade.QuickFile, cascade.VariantFile, drift.File, model.HeadFile}
-	for _, name := range slices.Concat(earlier, []string{behind + nn.ConfigFile, behind + nn.WeightsFile, behind + model.HeadFile}, files) {
+	earlier := []string{nn.ConfigFile, cascade.File, cascade.QuickFile, cascade.VariantFile, drift.File, model.HeadFile, origin.File}
+	for _, name := range slices.Concat(earlier, []string{behind + nn.ConfigFile, behind + nn.WeightsFile, behind + model.HeadFile, behind + origin.File}, files) {
 		if err := to.Delete(ctx, name); err != nil && !errors.Is(err, storage.ErrNotFound) {
 			return err
 		}
@@ -90,9 +93,16 @@ func deliveredConfig(teacher *model.Model) nn.ModelConfig {
 
 // writeTeacher saves the teacher's network as the job has prepared its images, and a head. It returns their digests in a cascade's record.
 func (c *contest) writeTeacher(ctx context.Context, to storage.Bucket, h *model.Head) (r cascade.Record, err error) {
-	var metadata map[string]string
-	if licence := c.job.TeacherLicence; licence != "" {
-		metadata = map[string]string{"license": licence}
+	sources, err := learned.OriginOfTeacher(ctx, c.Run, c.job.Spec)
+	if err == nil {
+		err = sources.Write(ctx, to, nn.WeightsFile)
+	}
+	if err != nil {
+		return r, err
+	}
+	metadata := map[string]string{}
+	if sources.Put(metadata); c.job.TeacherLicence != "" {
+		metadata["license"] = c.job.TeacherLicence
 	}
 	debug.FreeOSMemory() // saving and loading each take two copies of the weights
 	if err := nn.SaveFolder(ctx, to, c.teacher.Network, c.teacher.State, deliveredConfig(c.teacher), metadata); err != nil {

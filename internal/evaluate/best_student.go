@@ -153,6 +153,7 @@ func (c *contest) offerForm(name string, p *model.Predictor, s sighting, t stage
 	if q := p.Classifier.Quick(); q != nil {
 		o.Milliseconds, o.Worst, o.StudentShare, c.thresholds[name] = t.half+passed*t.full, t.half+t.full, passed, q.Threshold
 	}
+	c.noteAnswers(name, answers, c.scoring.full.Labels)
 	if c.charge(&o, answers); slices.Contains(c.scoring.full.Labels, -1) {
 		o.Accuracy, o.MeanRecall = nil, nil
 	}

@@ -53,6 +53,9 @@ func (e *evaluation) conclude(ctx context.Context, m *model.Model, present *mode
 	if err != nil {
 		return err
 	}
+	if c == present || e.fitted { // Any other head is not stored.
+		e.noteGuesses(c, guesses, test.Labels, byClass)
+	}
 	if w.Images, w.ByClass = len(test.Labels), byClass; w.Images > 0 {
 		w.Accuracy, w.Margin, w.Guessing = &score.Value, score.Margin, new(mostFrequent(test.Labels))
 		w.Groups, w.Worst, w.AUC, f.Effect = score.Groups, verdict.Worst(recalls), e.auc(c, test), score.Effect

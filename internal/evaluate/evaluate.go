@@ -14,6 +14,7 @@ import (
 	"pupil/internal/data/images"
 	"pupil/internal/data/splitname"
 	"pupil/internal/job"
+	"pupil/internal/job/card"
 	"pupil/internal/job/learned"
 	"pupil/internal/job/setup"
 	"pupil/internal/job/wire"
@@ -119,6 +120,9 @@ func Evaluate(ctx context.Context, j *setup.Job, folder storage.Bucket, c Config
 		})
 	}
 	r, err := e.measureAll(ctx, folder)
+	if err == nil && c.Run != nil {
+		err = e.writeCards(ctx, folder, r)
+	}
 	if err == nil && c.MinRecall != nil {
 		err = e.reach(ctx, folder, r)
 	}
@@ -329,6 +333,7 @@ type evaluation struct {
 
 	mistakes     []Mistake // of the student, as they are graded
 	measuredStep int       // see wire.Classifier
+	figures      figures
 
 	spareFeatures *model.Features                 // the student's, once they are computed
 	detector      *novelty.Detector               // that this evaluation has fitted to the measured student; nil: none
@@ -346,6 +351,7 @@ type evaluation struct {
 
 func newEvaluation(ctx context.Context, j *setup.Job, c Config) (e *evaluation, err error) {
 	e = &evaluation{Config: c, job: j, classes: j.Data.Manifest().Classes, heldFeatures: map[*dataset.Dataset]model.Features{}}
+	e.figures.offered = map[string]card.Measurement{}
 	e.plan = j.Spec.Evaluate.Plan(len(e.classes))
 	if e.validation, err = j.OpenValidation(ctx); err != nil {
 		return nil, err

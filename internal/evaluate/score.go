@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"pupil/internal/evaluate/verdict"
+	"pupil/internal/job/card"
 	"pupil/internal/model"
 	"pupil/internal/task"
 	"pupil/internal/teach"
@@ -69,8 +70,10 @@ func (e *evaluation) score(ctx context.Context, p *model.Predictor, results mode
 	if err != nil {
 		return task.Score{}, "", fmt.Errorf("dataset.test: %w", err)
 	}
+	score := scoring.Score()
+	e.figures.parts, e.figures.effect = card.PartsOf(scoring.Scorer, scoring.Scored), score.Effect
 	sheet, err = e.drawMistakes(ctx, p)
-	return scoring.Score(), sheet, err
+	return score, sheet, err
 }
 
 // accuracy returns a classifier's top-1 accuracy on images whose labels are indices of the training images' classes.

@@ -49,6 +49,7 @@ type Classifier struct {
 	task    task.Task       // nil: classes
 	words   *Texts          // if head, words and finder are all nil, the classifier is the network's own
 	finder  detector.Finder // of a detector that was given words
+	prompts string          // all that its words or its finder were given
 	cascade *Cascade        // of the network's own classifier; nil: it answers alone
 	quick   *Quick          // likewise
 

@@ -20,6 +20,7 @@ import (
 	"pupil/internal/task"
 	"pupil/internal/task/detector"
 	"pupil/internal/task/tasks"
+	"pupil/internal/zoo/origin"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
 )
@@ -32,6 +33,7 @@ type Model struct {
 	Digest  string         // of the model's bytes and how its images are prepared, see weights.Model
 	Folder  storage.Bucket // where it lies
 	Notes   []string       // for the user: what was assumed, and what is most likely wrong
+	Origin  origin.Sources // as far as its own files reveal it; nil: it was not opened by its name
 
 	// MaxPixels lets images be larger than augment.Decode takes them; see augment.DecodeWithin. It is set before the model is used.
 	MaxPixels int
@@ -100,6 +102,9 @@ func Read(ctx context.Context, locate weights.Locator, address string, o weights
 	}
 	m.base = m.Digest
 	if err := m.openVariant(ctx); err != nil {
+		return nil, refuse(ctx, err)
+	}
+	if m.Origin, err = opened.Sources(ctx); err != nil {
 		return nil, refuse(ctx, err)
 	}
 	if m.Config.Normalize == nil {

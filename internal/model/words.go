@@ -67,6 +67,9 @@ func (w Words) validate(least int) error {
 	return nil
 }
 
+// text has all that a classifier depends on, besides its classes.
+func (w Words) text() string { return fmt.Sprintf("%q %q", w.Prompts, w.Descriptions) }
+
 // expand makes each description a class of its own, and returns how many of these belong to each of w's classes.
 func (w Words) expand() (expanded Words, counts []int) {
 	expanded = Words{Prompts: w.Prompts, Threads: w.Threads}
@@ -141,7 +144,9 @@ func (m *Model) Describe(ctx context.Context, w Words) (c *Classifier, notes []s
 		return nil, nil, fmt.Errorf("%w: %w", ErrWords, err)
 	}
 	if m.FindsOwn() {
-		c, err = m.choose(ctx, w)
+		if c, err = m.choose(ctx, w); err == nil {
+			c.prompts = w.text()
+		}
 		return c, nil, err
 	}
 	tower, spelling, err := m.OpenText(ctx)
@@ -157,7 +162,7 @@ func (m *Model) Describe(ctx context.Context, w Words) (c *Classifier, notes []s
 		d.projection = g.Maker(g.Value(graph.Projection)).Weight.Of(m.State.Params)
 	}
 	d.texts, err = m.embed(ctx, tower, spelling.Pad(), ids, expanded)
-	if c = (&Classifier{Classes: w.Classes, words: d}); m.Detects() {
+	if c = (&Classifier{Classes: w.Classes, words: d, prompts: w.text()}); m.Detects() {
 		c.finder = &detector.Head{Network: m.detector(), Classes: w.Classes, Texts: d.texts, Counts: counts}
 		c.task = c.Finder().Task()
 	}

@@ -7,6 +7,7 @@ type Traits struct {
 	target.Kind // of its labels
 	Labelling
 	Recipe
+	Description
 
 	// ZeroThreshold is set if Options.Threshold replaces the thresholds of the calibration. It says what is wrong with 0, and what to do.
 	ZeroThreshold string
@@ -29,4 +30,12 @@ type Traits struct {
 
 	// Uncalibrated says why some targets cannot choose a calibration, or returns "" if they can. The function may be nil.
 	Uncalibrated func(targets []string) string
+}
+
+// Description has the words for a model's card.
+type Description struct {
+	Pipeline string // the task's name on the Hugging Face hub; "": it has none there
+	Answer   string // completes "This model takes an image, and gives"
+
+	Measure, Counted string // name the Value and the Count of a class's Part
 }

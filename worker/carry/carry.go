@@ -3,6 +3,7 @@
 package carry
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"pupil/internal/base/sleep"
 	"pupil/internal/base/system"
 	"pupil/internal/base/warm"
+	"pupil/internal/job/card"
 	"pupil/internal/job/learned"
 	"pupil/internal/job/refit"
 	"pupil/internal/job/setup"
@@ -246,10 +248,14 @@ func retry(ctx context.Context, within time.Duration, passes func(error) bool, l
 	}
 }
 
-// writeStudent writes the student, config.json last: with it the folder is whole. After a refit it first writes the network to measure.
+// writeStudent writes the student, config.json last: with it the folder is whole, and gets its card. After a refit it first writes the network to measure.
 func writeStudent(ctx context.Context, run storage.Bucket, state product, digest string) error {
 	j := state.job
 	history, err := learned.OfJob(ctx, run, j.Spec, j.Data)
+	if err != nil {
+		return err
+	}
+	sources, err := learned.OriginOfJob(ctx, run, j.Spec)
 	if err != nil {
 		return err
 	}
@@ -265,7 +271,8 @@ func writeStudent(ctx context.Context, run storage.Bucket, state product, digest
 		config.Projection, config.Provenance.Lost = network.Config().Projection, state.lost
 		m, err := metadata(config)
 		if err == nil {
-			err = history.Write(ctx, folder)
+			sources.Put(m)
+			err = cmp.Or(history.Write(ctx, folder), sources.Write(ctx, folder, nn.WeightsFile))
 		}
 		if err != nil {
 			return err
@@ -286,5 +293,13 @@ func writeStudent(ctx context.Context, run storage.Bucket, state product, digest
 			return err
 		}
 	}
-	return save(folder, state.Student(), state.Step, digest)
+	if err := save(folder, state.Student(), state.Step, digest); err != nil {
+		return err
+	}
+	var facts card.Facts
+	if err := facts.SetRun(ctx, run, j, state.Measured != nil); err != nil {
+		return err
+	}
+	_, err = card.Write(ctx, folder, facts) // The evaluation adds the scores.
+	return err
 }

@@ -68,7 +68,7 @@ func (f *fitting) run(cmd *cobra.Command, from string, args []string) error {
 	if !(o.Holdout >= 0 && o.Holdout <= 0.9) {
 		return config.Usagef("--holdout is %v; give 0 to 0.9", o.Holdout)
 	}
-	o.ClassFlags = changed(cmd, "holdout", "c", "iterations", "balance")
+	o.ClassFlags, o.Command = changed(cmd, "holdout", "c", "iterations", "balance"), config.PublicCommand(cmd)
 	if !cmd.Flags().Changed("c") {
 		o.Probe.C = 0
 	}

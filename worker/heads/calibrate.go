@@ -42,7 +42,10 @@ func Calibrate(ctx context.Context, r *inference.Runner, m *model.Model, inputs 
 		if err := (inference.Choice{MinRecall: o.MinRecall}).Adjust(p.Classifier); err != nil {
 			return nil, err
 		}
-		return &Calibration{Points: p.Classifier.Points()}, m.SaveRecalls(ctx, &stored, o.MinRecall)
+		if err := m.SaveRecalls(ctx, &stored, o.MinRecall); err != nil {
+			return nil, err
+		}
+		return &Calibration{Points: p.Classifier.Points()}, refresh(ctx, r, m)
 	}
 	set, err := openNew(ctx, r, p, inputs, o.Groups)
 	if err != nil {
@@ -57,8 +60,10 @@ func Calibrate(ctx context.Context, r *inference.Runner, m *model.Model, inputs 
 		return nil, err
 	}
 	c := &Calibration{Images: x.Images, Before: x.Before.Record()}
-	c.After, c.Points, err = x.Save(ctx, o.MinRecall)
-	return c, err
+	if c.After, c.Points, err = x.Save(ctx, o.MinRecall); err != nil {
+		return c, err
+	}
+	return c, refresh(ctx, r, m)
 }
 
 // openNew opens the images that are to calibrate a predictor, in their groups.

@@ -15,6 +15,7 @@ import (
 	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/net/nn"
+	"pupil/internal/zoo/origin"
 	"pupil/internal/zoo/tokenizer"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
@@ -57,7 +58,7 @@ func PlanCopy(ctx context.Context, m *model.Model, to storage.Bucket) (*Copy, er
 	}
 	present, err := to.List(ctx, "")
 	for _, o := range present {
-		if !slices.Contains(names, o.Key) {
+		if !slices.Contains(names, o.Key) && o.Key != origin.File {
 			return nil, fmt.Errorf("%s contains other files, such as %s; %w", to.URL(), o.Key, ErrOccupied)
 		}
 	}
@@ -109,8 +110,15 @@ func equal(ctx context.Context, a, b storage.Bucket, key string) (bool, error) {
 	return false, context.Cause(ctx)
 }
 
-// Write adds the missing files, each whole or not at all, and then a head of the model.
+// Write adds the model's origin and the missing files, each whole or not at all, and then a head of the model.
 func (c *Copy) Write(ctx context.Context, h *model.Head) error {
+	sources, err := learned.OriginOf(ctx, c.model)
+	if err == nil {
+		err = sources.Write(ctx, c.to, c.model.Source().File)
+	}
+	if err != nil {
+		return err
+	}
 	for _, name := range c.missing {
 		if err := c.model.CopyFile(ctx, c.to, name); err != nil {
 			return fmt.Errorf("copy %s to %s: %w", name, c.to.URL(), err)

@@ -29,6 +29,7 @@ type FitOptions struct {
 	Out     string // a folder for the model with its head, or a file for the head alone; "": next to the model
 	Groups  string // see intake.UseGroups
 	Replace bool   // even if the present classifier is better, or has classes that the new one lacks
+	Command string // for the model's card
 
 	// For classes only:
 	Holdout    float64           // see FitConfig
@@ -101,7 +102,10 @@ func Fit(ctx context.Context, r *inference.Runner, m *model.Model, inputs []stri
 	if out.Lost = f.lostClasses(ctx, m, out.Names); out.Kept {
 		return out, nil
 	}
-	return out, place.save(ctx, out.Head)
+	if err := place.save(ctx, out.Head); err != nil || !place.described {
+		return out, err
+	}
+	return out, f.describe(ctx, m, place.bucket, out)
 }
 
 // carryRecalls holds a new head to the recalls that the model's present classifier has for its classes. Only with Replace may it do without them.
@@ -216,6 +220,8 @@ type headPlace struct {
 
 	bucket storage.Bucket
 	key    string
+
+	described bool // the bucket is the folder of the model or of its copy, whose card is about this head
 }
 
 // checkReplaceable refuses to write over anything but a head whose answers the new one can give too.
@@ -253,7 +259,8 @@ func (f *fitting) place(ctx context.Context, m *model.Model) (headPlace, error) 
 		}
 		name = f.Out
 	}
-	return headPlace{name, func(ctx context.Context, h *model.Head) error { return h.Save(ctx, b, key) }, b, key}, nil
+	described := key == model.HeadFile && b.URL() == m.Folder.URL() && hasCard(ctx, m)
+	return headPlace{name, func(ctx context.Context, h *model.Head) error { return h.Save(ctx, b, key) }, b, key, described}, nil
 }
 
 // toFolder reports whether --out names a folder. For the models that the releases open, any other name must stay that of a head's file.
@@ -273,5 +280,5 @@ func (f *fitting) folder(ctx context.Context, m *model.Model) (headPlace, error)
 	if err != nil {
 		return headPlace{}, err
 	}
-	return headPlace{strings.TrimRight(f.Out, `/\`) + "/" + model.HeadFile, plan.Write, b, model.HeadFile}, nil
+	return headPlace{strings.TrimRight(f.Out, `/\`) + "/" + model.HeadFile, plan.Write, b, model.HeadFile, true}, nil
 }

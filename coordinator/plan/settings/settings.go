@@ -15,6 +15,7 @@ import (
 	"pupil/internal/base/schema"
 	"pupil/internal/job"
 	"pupil/internal/job/learned"
+	"pupil/internal/job/public"
 	"pupil/internal/zoo/lookup"
 	"pupil/internal/zoo/weights"
 	"pupil/storage"
@@ -22,7 +23,7 @@ import (
 	"pupil/storage/location"
 )
 
-// File is next to a job file, and has the Flags that the job was made with.
+// File is next to a job file, and says how the job was Made.
 const File = "settings.json"
 
 // Flags are settings, each as --NAME=VALUE.
@@ -94,30 +95,30 @@ func Lasting(overrides []string) (lasting []string) {
 	return lasting
 }
 
-// Write stores the flags in a job's folder, unless there are none.
-func (f Flags) Write(ctx context.Context, folder storage.Bucket) error {
-	if len(f) == 0 {
+// Made is how a job was made, as a File has it. The train.json of a folder of train has the same Flags, with all of that command's.
+type Made struct {
+	Flags   Flags  `json:"flags"`
+	Command string `json:"command,omitempty"` // as package public words it
+}
+
+// Write stores that in a job's folder, unless there is nothing to say.
+func (m Made) Write(ctx context.Context, folder storage.Bucket) error {
+	if len(m.Flags) == 0 && m.Command == "" {
 		return nil
 	}
-	data, _ := json.MarshalIndent(stored{f}, "", "  ") // strings cannot fail
+	data, _ := json.MarshalIndent(m, "", "  ") // strings cannot fail
 	return storage.WriteAll(ctx, folder, File, append(data, '\n'))
 }
 
-// stored is a File. The train.json of a folder of train has the same field, with all of that command's flags.
-type stored struct {
-	Flags Flags `json:"flags"`
-}
-
-func read(ctx context.Context, folder storage.Bucket, name string) (Flags, error) {
-	var s stored
+func read(ctx context.Context, folder storage.Bucket, name string) (s Made, _ error) {
 	data, err := storage.ReadAll(ctx, folder, name, 16<<20)
 	if err == nil {
 		err = schema.One(data, &s)
 	}
 	if err != nil && !errors.Is(err, storage.ErrNotFound) {
-		return nil, fmt.Errorf("%s/%s: %w", folder.URL(), name, err)
+		return Made{}, fmt.Errorf("%s/%s: %w", folder.URL(), name, err)
 	}
-	return s.Flags, nil
+	return s, nil
 }
 
 // OfRun returns the settings of a run whose spec is that of a job file, which may be "", with overrides. warn is told if the File cannot be read.
@@ -126,24 +127,39 @@ func OfRun(ctx context.Context, file string, overrides []string, spec *job.Spec,
 	if err != nil {
 		warn(fmt.Sprintf("warning: a run that goes on from this student will not keep its limits: %v", err))
 	}
-	return made.Only(Limits...).withJob(spec, Lasting(append(inForce(file, made.Values("set")), overrides...)))
+	return made.Flags.Only(Limits...).withJob(spec, Lasting(append(inForce(file, made.Flags.Values("set")), overrides...)))
+}
+
+// CommandOf returns the commands that have led to such a run, each on a line, as its student's card has them.
+func CommandOf(ctx context.Context, file string, overrides []string) string {
+	made, _ := beside(ctx, file) // OfRun warns of it.
+	run := []string{"pupil run JOB.yaml"}
+	for _, override := range overrides {
+		if flag := public.Flag("set", override); !strings.Contains(made.Command+" ", flag+" ") {
+			run = append(run, flag)
+		}
+	}
+	if len(run) == 1 && made.Command != "" && !strings.HasPrefix(made.Command, "pupil init ") { // The other commands run their own jobs.
+		return made.Command
+	}
+	return strings.TrimSpace(made.Command + "\n" + strings.Join(run, " "))
 }
 
 // beside reads the File next to a job file.
-func beside(ctx context.Context, file string) (Flags, error) {
+func beside(ctx context.Context, file string) (Made, error) {
 	if file == "" {
-		return nil, nil
+		return Made{}, nil
 	}
 	url, err := location.FromPath(file)
 	if err == nil {
 		url, _, err = location.Split(url)
 	}
 	if err != nil {
-		return nil, err
+		return Made{}, err
 	}
 	folder, err := buckets.Open(ctx, url)
 	if err != nil {
-		return nil, err
+		return Made{}, err
 	}
 	return read(ctx, folder, File)
 }
@@ -212,8 +228,8 @@ func OfStudent(ctx context.Context, address string) Flags {
 		return *record.Settings
 	}
 	made, _ := read(ctx, run, "job/"+File)
-	if made == nil {
+	if made.Flags == nil {
 		made, _ = read(ctx, run, "train.json")
 	}
-	return made.Only(Limits...).withJob(record.Spec, made.Values("set"))
+	return made.Flags.Only(Limits...).withJob(record.Spec, made.Flags.Values("set"))
 }

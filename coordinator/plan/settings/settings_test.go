@@ -37,7 +37,7 @@ func TestOfRun(t *testing.T) {
 	folder, overrides := t.TempDir(), []string{"steps=3", "batch=32", "student.init=old", "batch=16"}
 	file, spec := load(t, folder, overrides...)
 	made := settings.Flags{"--small=true", "--set=seed=7", "--set=views.student.hue=0"} // the last has been edited since
-	if err := made.Write(t.Context(), testbucket.Folder(t, folder)); err != nil {
+	if err := (settings.Made{Flags: made}).Write(t.Context(), testbucket.Folder(t, folder)); err != nil {
 		t.Fatal(err)
 	}
 	got := settings.OfRun(t.Context(), file, overrides, spec, func(text string) { t.Error(text) })
@@ -49,6 +49,26 @@ func TestOfRun(t *testing.T) {
 	warning := ""
 	if got := settings.OfRun(t.Context(), file, nil, spec, func(text string) { warning = text }); len(got) != 1 || !strings.Contains(warning, settings.File) {
 		t.Errorf("with a damaged file: %q, and the warning %q", got, warning)
+	}
+}
+
+func TestCommandOf(t *testing.T) {
+	overrides := []string{"steps=3", "student.init=anna"}
+	const run = "pupil run JOB.yaml --set steps=3 --set student.init=STUDENT_INIT"
+	for made, want := range map[string]string{
+		"":                         run,
+		"pupil init IMAGES FOLDER": "pupil init IMAGES FOLDER\n" + run,
+		"pupil train A B --set steps=30 --set student.init=STUDENT_INIT": "pupil train A B --set steps=30 --set student.init=STUDENT_INIT\npupil run JOB.yaml --set steps=3",
+		"pupil train A B --set steps=3 --set student.init=STUDENT_INIT":  "pupil train A B --set steps=3 --set student.init=STUDENT_INIT",
+	} {
+		folder := t.TempDir()
+		file, _ := load(t, folder)
+		if err := (settings.Made{Command: made}).Write(t.Context(), testbucket.Folder(t, folder)); err != nil {
+			t.Fatal(err)
+		}
+		if got := settings.CommandOf(t.Context(), file, overrides); got != want {
+			t.Errorf("after %q: %q, want %q", made, got, want)
+		}
 	}
 }
 

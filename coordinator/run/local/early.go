@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -13,6 +14,7 @@ import (
 	"pupil/internal/job"
 	"pupil/internal/job/learned"
 	"pupil/internal/job/wire"
+	"pupil/internal/net/nn"
 	"pupil/storage"
 	"pupil/storage/checkpoint"
 	"pupil/storage/safetensors"
@@ -89,14 +91,15 @@ func ExportStudent(ctx context.Context, run storage.Bucket, step int, to storage
 	if f == nil || f.Metadata[wire.ConfigMetadata] == "" {
 		return "", ErrUndescribed
 	}
-	var made struct {
-		learned.Provenance
-		Weights string `json:"weights_sha256"`
-	}
+	var made learned.Provenance
 	if err := json.Unmarshal([]byte(f.Metadata[wire.ProvenanceMetadata]), &made); err != nil {
 		return "", fmt.Errorf("provenance of the student at step %d: %w", step, err)
 	}
-	if err := learned.OfRun(ctx, run, made.Provenance).Write(ctx, to); err != nil {
+	sources, err := learned.OriginOfRun(ctx, run, made)
+	if err != nil {
+		return "", err
+	}
+	if err := cmp.Or(learned.OfRun(ctx, run, made).Write(ctx, to), sources.Write(ctx, to, nn.WeightsFile)); err != nil {
 		return "", err
 	}
 	if prior := parts["prior"]; prior != nil {
@@ -104,7 +107,7 @@ func ExportStudent(ctx context.Context, run storage.Bucket, step int, to storage
 			return "", err
 		}
 	}
-	if err := safetensors.Put(ctx, to, "model.safetensors", f); err != nil {
+	if err := safetensors.Put(ctx, to, nn.WeightsFile, f); err != nil {
 		return "", err
 	}
 	return made.Weights, storage.WriteAll(ctx, to, "config.json", []byte(f.Metadata[wire.ConfigMetadata]))

@@ -224,6 +224,7 @@ func (r *run) create(ctx context.Context, c Config, now time.Time) error {
 	return r.put(ctx, wire.RecordName, wire.Record{
 		Job: c.Spec.Name, Digest: c.Spec.Digest(), Version: c.Version, Created: now.UTC(), Spec: c.Spec,
 		Settings: settings.OfRun(ctx, c.JobFile, c.Overrides, c.Spec, func(text string) { c.Display.Notice(text) }).Recorded(),
+		Command:  settings.CommandOf(ctx, c.JobFile, c.Overrides),
 	})
 }
 

@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,6 +18,7 @@ import (
 	"pupil/internal/base/usage"
 	"pupil/internal/evaluate"
 	"pupil/internal/job"
+	"pupil/internal/job/card"
 	"pupil/internal/job/refit"
 	"pupil/internal/job/wire"
 	"pupil/internal/ops/phases"
@@ -46,7 +49,7 @@ func (c Client) Download(ctx context.Context, name, folder string, here *job.Spe
 		if prefix == wire.SummaryName {
 			continue
 		}
-		if err := c.copy(ctx, from, to, prefix); err != nil {
+		if err := c.copy(ctx, withoutCards{from}, to, prefix); err != nil {
 			return nil, fmt.Errorf("%w; the same command continues the download", err)
 		}
 	}
@@ -65,6 +68,11 @@ func (c Client) Download(ctx context.Context, name, folder string, here *job.Spe
 	if err == nil && here != nil {
 		err = adoptRecord(ctx, to, record, here)
 	}
+	for _, model := range []string{wire.StudentFolder, wire.BestFolder} {
+		if err == nil {
+			_, err = card.Refresh(ctx, storage.Prefix(to, model))
+		}
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -72,6 +80,14 @@ func (c Client) Download(ctx context.Context, name, folder string, here *job.Spe
 		s.Timeline = listed.Timeline.Enter(phases.Downloading, began).Until(time.Now())
 	}
 	return s, writeJSON(ctx, to, wire.SummaryName, s)
+}
+
+// withoutCards hides the cards of a run's models. They are written again from the downloaded files, so that an edited one stays.
+type withoutCards struct{ storage.Bucket }
+
+func (b withoutCards) List(ctx context.Context, prefix string) ([]storage.Object, error) {
+	objects, err := b.Bucket.List(ctx, prefix)
+	return slices.DeleteFunc(objects, func(o storage.Object) bool { return path.Base(o.Key) == card.File }), err
 }
 
 // DownloadCheckpoints makes a folder hold a stopped run as if this machine had run its job.

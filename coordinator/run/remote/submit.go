@@ -31,11 +31,13 @@ func (c Client) Submit(ctx context.Context, in api.Submission) (*api.Run, error)
 	return c.submit(ctx, in, false)
 }
 
-// SubmitPlanned submits a job for the workers that it was planned for, and ends the planning. made is nil if another machine has made the job.
-func (c Client) SubmitPlanned(ctx context.Context, name string, spec *job.Spec, flags settings.Flags, made *plan.Result) error {
+// SubmitPlanned submits a job for the workers that it was planned for, and ends the planning. The spec is that of a job file with overrides.
+// made is nil if another machine has made the job.
+func (c Client) SubmitPlanned(ctx context.Context, name string, spec *job.Spec, file string, overrides []string, made *plan.Result) error {
 	defer c.Release(ctx) // only now, so that the run takes over the short runs' models and features
 	c.watch.Enter(phases.Uploading)
-	in := api.Submission{Run: name, Spec: spec, Evaluate: true, Settings: flags.Recorded()}
+	in := api.Submission{Run: name, Spec: spec, Evaluate: true}
+	in.Settings, in.Command = settings.OfRun(ctx, file, overrides, spec, c.Notice).Recorded(), settings.CommandOf(ctx, file, overrides)
 	if made != nil {
 		in.MaxWorkers, in.ExtractOnAll = made.MaxWorkers, true
 	}

@@ -14,7 +14,6 @@ import (
 	"pupil/coordinator/cluster"
 	"pupil/coordinator/deadline"
 	"pupil/coordinator/plan"
-	"pupil/coordinator/plan/settings"
 	"pupil/coordinator/run/project"
 	"pupil/internal/base/usage"
 	"pupil/internal/evaluate"
@@ -285,8 +284,7 @@ func (t *Training) submit(ctx context.Context, spec *job.Spec, known *api.Detail
 		}
 		return nil
 	}
-	flags := settings.OfRun(ctx, t.project.JobFile(), t.options.Overrides, spec, t.client.Notice)
-	if err := t.client.SubmitPlanned(ctx, t.name, spec, flags, t.project.Made); err != nil {
+	if err := t.client.SubmitPlanned(ctx, t.name, spec, t.project.JobFile(), t.options.Overrides, t.project.Made); err != nil {
 		return err
 	}
 	t.client.Notice(fmt.Sprintf("submitted as %s; it continues without this machine, and the same command fetches the student", t.name))

@@ -143,6 +143,7 @@ func open(ctx context.Context, address string, generations int) (History, error)
 type Provenance struct {
 	Job, Dataset string // digests
 	Refit        string // "": it has not learned its held-out images
+	Weights      string `json:"weights_sha256"`
 }
 
 // OfJob returns the history of a job's student before any refit. run is the job's storage, and train its dataset.

@@ -22,7 +22,7 @@ var known = regexp.MustCompile(`^(` + strings.Join([]string{
 	`(run|summary|history|packed|report|paces/\d+)\.json`, `answers\.safetensors`, `(mistakes|caught)\.png`, `predicted\.(png|svg)`, `features\.(npy|names\.txt)`, `classes\.csv`,
 	`listing\.gz`, `(best/)?quick\.safetensors`, `best/variant\.json`,
 	`checkpoints/\d{8,}/[^/]+\.(json|safetensors)`,
-	`(student|measured|best|best/teacher)/((config|threshold|confidence|calibration|teacher|learned|cascade)\.json|(model|prior|head|novelty|sites)\.safetensors)`,
+	`(student|measured|best|best/teacher)/((config|threshold|confidence|calibration|teacher|learned|cascade|origin|card)\.json|README\.md|(model|prior|head|novelty|sites)\.safetensors)`,
 	`models/(teacher|second|init)/.+`,
 	`(sample|pictures|exemplars/(train|test))/` + datasetFile,
 	`(features|evaluation-shares)/` + featurePack,

@@ -23,6 +23,8 @@ type Choice struct {
 	Reason  string  `json:"reason"`             // why
 	Folder  string  `json:"folder,omitempty"`   // of the chosen model; "": it was not written
 	Goal    *Goal   `json:"goal,omitempty"`     // nil without evaluate.min_accuracy
+
+	CardKept bool `json:"card_kept,omitempty"` // the Folder has the user's own README.md, which has stayed
 }
 
 // Goal is the accuracy that the chosen model should have on new images, or the mean recall if that leads.
@@ -142,6 +144,9 @@ func (c *Choice) Text(run string) string {
 		text += fmt.Sprintf("%s is the %s model: %s.\n", c.Folder, c.Chosen, c.Reason)
 	} else if c.Folder != "" {
 		text += fmt.Sprintf("%s is the %s: %s.\n", c.Folder, c.Chosen, c.Reason)
+	}
+	if c.CardKept {
+		text += fmt.Sprintf("warning: the README.md there is your own, so it stays and may be out of date; pupil inspect %s --card prints the new card.\n", run)
 	}
 	if c.Goal != nil {
 		text += c.Goal.text()

@@ -54,6 +54,8 @@ type Record struct {
 	// Settings are the flags that a run which goes on from the student keeps, each as --NAME=VALUE. They do not affect this run. The pointer
 	// keeps records comparable.
 	Settings *[]string `json:"settings,omitempty"`
+
+	Command string `json:"command,omitempty"` // that has made the run, for its student's card; it may have several lines
 }
 
 // Queue has the settings with which a run gets a cluster's workers, as in its submission. They do not affect the student.

@@ -17,6 +17,8 @@ func (t Task) Traits() task.Traits {
 		Noun: "class", Phrase: task.PhraseOf("with boxes of", "class"), Uninformative: task.AllEmpty, Partial: true,
 		ObjectSizes: func(targets []string) (small, large float64) { return target.Sizes(target.Boxes, targets) },
 
+		Pipeline: "object-detection", Answer: "a box and a class for each object", Measure: "AP50", Counted: "objects",
+
 		Jittered: true, LeastToHoldOut: 40, SmallestObject: 20, CoarseStride: true,
 	}
 }

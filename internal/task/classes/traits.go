@@ -13,6 +13,8 @@ func (t Task) Traits() task.Traits {
 
 		Noun: "class", Phrase: task.PhraseOf("of", "class"), TrainingPhrase: task.PhraseOf("in", "class"),
 
+		Pipeline: "image-classification", Answer: "its class", Measure: "recall", Counted: "images",
+
 		Croppable: true, Mixable: true, EndsEarly: true, Raced: true, SemiSupervised: true, Skewable: true, Solvable: true,
 	}
 }

@@ -19,6 +19,8 @@ func (t Task) Traits() task.Traits {
 		Noun: "class", Phrase: task.PhraseOf("with masks of", "class"), Uninformative: uninformative, Partial: true,
 		ObjectSizes: func(targets []string) (small, large float64) { return target.Sizes(target.Masks, targets) },
 
+		Pipeline: "image-segmentation", Answer: "the class of each pixel", Measure: "IoU", Counted: "images",
+
 		Jittered: true, LeastToHoldOut: 40, SmallestObject: 12, Uniform: 0.7,
 	}
 }

@@ -14,6 +14,8 @@ func (t Task) Traits() task.Traits {
 		Phrase:         func([]string) string { return "with numbers" },
 		TrainingPhrase: func(bins []string) string { return "with a number from " + bins[0] + " to " + bins[len(bins)-1] },
 
+		Answer: "a number with its range",
+
 		StudentFeatures: true,
 	}
 }

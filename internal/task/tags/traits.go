@@ -17,6 +17,8 @@ func (t Task) Traits() task.Traits {
 		Noun: "tag", Phrase: task.PhraseOf("with", "tag"),
 		Uninformative: func(targets []string) string { return cmp.Or(task.AllEmpty(targets), task.AllSame(targets)) },
 
+		Pipeline: "image-classification", Answer: "any number of tags", Measure: "average precision", Counted: "images",
+
 		Jittered: true, StudentFeatures: true,
 	}
 }
