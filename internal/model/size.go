@@ -53,8 +53,8 @@ func sizeOf(base, digest string) int {
 	return 0
 }
 
-// HeadSize is the size at which the head in a folder was fitted to the model with a digest; 0: at the model's own, or there is no such head.
-func HeadSize(ctx context.Context, folder storage.Bucket, digest string) int {
+// headSize is the size at which the head in a folder was fitted to the model with a digest; 0: at the model's own, or there is no such head.
+func headSize(ctx context.Context, folder storage.Bucket, digest string) int {
 	data, err := storage.ReadAll(ctx, folder, HeadFile, MaxHeadBytes)
 	if err != nil {
 		return 0
@@ -71,7 +71,7 @@ func (m *Model) FollowHead(ctx context.Context) error {
 	if m.settled.Load() || m.Folder == nil {
 		return nil
 	}
-	size := HeadSize(ctx, m.Folder, m.base)
+	size := headSize(ctx, m.Folder, m.base)
 	if size == 0 {
 		return nil
 	}

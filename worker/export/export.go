@@ -18,6 +18,7 @@ import (
 	"pupil/internal/net/nn"
 	"pupil/internal/net/novelty"
 	"pupil/internal/task"
+	"pupil/internal/zoo/origin"
 	"pupil/internal/zoo/weights"
 )
 
@@ -39,6 +40,8 @@ type Config struct {
 	Confidence *confidence.Record // its bias and temperature go into the own classifier's weights, and its answers into a safetensors file; may be nil
 
 	StandIn string // the JSON that lets the file use its teacher's galleries; "": there is none
+
+	Origin origin.Sources // of the model, with their licences; nil: the file says nothing of them
 
 	Width, Height int  // of the input of a file for masks or boxes, in multiples of 32 pixels; 0: see Input
 	AnyShape      bool // in their place: an ONNX file takes any such width and height
@@ -203,6 +206,16 @@ func (c *Config) metadata() map[string]string {
 	}
 	if p := c.Model.Provenance; p != nil {
 		m["pupil.provenance"] = asJSON(p)
+	}
+	maps.Copy(m, c.originMetadata())
+	return m
+}
+
+// originMetadata are those of the metadata that say what the model is made from.
+func (c *Config) originMetadata() map[string]string {
+	m := map[string]string{}
+	if c.Origin != nil {
+		c.Origin.Put(m)
 	}
 	return m
 }

@@ -9,6 +9,7 @@ import (
 	"pupil/internal/net/nn"
 	"pupil/internal/net/onnx"
 	"pupil/internal/net/tflite"
+	"pupil/internal/zoo/origin"
 	"pupil/storage/safetensors"
 )
 
@@ -67,6 +68,7 @@ func TFLite(n *nn.Network, s *graph.State, c Config) ([]byte, error) {
 	}
 	return tflite.Write(g, tflite.Options{
 		Half: c.Precision == Float16, Refusal: c.refusal(), Description: "pupil " + c.Version, Metadata: []byte(asJSON(metadata)),
+		Licence: metadata[origin.LicencesKey],
 		Readout: c.readout(g), Map: c.exported().Map, Labels: names(c.labels()), RGB: c.RGB, Frame: c.Frame,
 	})
 }
@@ -90,7 +92,7 @@ func web(n *nn.Network, s *graph.State, c Config) ([]File, error) {
 	model, err := browser.Model(g, browser.About{
 		Student: c.Student, Classes: c.Classes(), Threshold: c.Threshold, Detector: c.Detector, Precision: string(c.Precision),
 		Background: background, Levels: c.Model.Levels, Task: c.taskName(), Readout: c.readout(g), Map: c.exported().Map, Thresholds: c.exported().Thresholds,
-		Shorter: c.Shorter(), Rounded: c.Model.Rounded,
+		Shorter: c.Shorter(), Rounded: c.Model.Rounded, Metadata: c.originMetadata(),
 	})
 	return []File{{"index.html", browser.Page}, {"student.js", browser.Engine}, {"model.js", model}}, err
 }

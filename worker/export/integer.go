@@ -135,7 +135,14 @@ func (c *Config) integerTFLite() (*tflite.Integer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return tflite.WriteInteger(net.Graph, net.Outputs, c.integerMetadata(net))
+	brief := *c
+	brief.Origin = slices.Clone(c.Origin)
+	for i, source := range brief.Origin { // The file has little room for metadata, and a revision identifies weights too.
+		if source.Revision != "" {
+			brief.Origin[i].SHA256 = ""
+		}
+	}
+	return tflite.WriteInteger(net.Graph, net.Outputs, brief.integerMetadata(net))
 }
 
 // firmware is the folder for TensorFlow Lite Micro. Its first file is the network.
@@ -154,6 +161,9 @@ func firmware(_ *nn.Network, _ *graph.State, c Config) ([]File, error) {
 		if text, ok := metadata["image."+key]; ok {
 			m.Preparation = append(m.Preparation, key+": "+plain.Text(text))
 		}
+	}
+	for _, source := range c.Origin {
+		m.Origin = append(m.Origin, source.String())
 	}
 	files := []File{{m.Renamed("model.tflite"), file.Data}}
 	for _, name := range micro.Sources {

@@ -4,24 +4,18 @@ package inspection
 import (
 	"cmp"
 	"context"
-	"errors"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"pupil/internal/base/usage"
 	"pupil/internal/job"
-	"pupil/internal/model"
 	"pupil/internal/model/inference"
 	"pupil/internal/net/arch"
 	"pupil/internal/net/graph"
 	"pupil/internal/net/inspect"
 	"pupil/internal/net/nn"
 	"pupil/internal/teach/dryrun"
-	"pupil/internal/zoo/hubref"
-	"pupil/internal/zoo/pretrained"
-	"pupil/internal/zoo/trained"
-	"pupil/internal/zoo/weights"
 	"pupil/worker/optim"
 )
 
@@ -36,7 +30,7 @@ type Options struct {
 }
 
 // Networks describes the networks of a job file, an architecture, or a model's folder or file.
-func Networks(ctx context.Context, c inference.Console, what string, o Options) ([]*inspect.Report, error) {
+func Networks(ctx context.Context, c inference.Console, what string, o Options) ([]*Report, error) {
 	if o.Optimizer != "" && job.Moments(o.Optimizer) == 0 {
 		return nil, usage.Errorf("--optimizer is %q; it must be one of %s", o.Optimizer, strings.Join(optim.Names(), ", "))
 	}
@@ -69,7 +63,7 @@ func Networks(ctx context.Context, c inference.Console, what string, o Options) 
 
 // ofNetwork reports a network as a student whose loss sees the logits, or without these the projection or the pooled
 // features.
-func (o *Options) ofNetwork(n *nn.Network) ([]*inspect.Report, error) {
+func (o *Options) ofNetwork(n *nn.Network) ([]*Report, error) {
 	c := inspect.Config{Batch: cmp.Or(o.Batch, 16), Outputs: []graph.Output{graph.Pooled}, Moments: job.Moments(cmp.Or(o.Optimizer, job.OptimizerAdamW))}
 	for _, out := range []graph.Output{graph.Projection, graph.Logits} {
 		if n.Width(out) > 0 {
@@ -80,31 +74,10 @@ func (o *Options) ofNetwork(n *nn.Network) ([]*inspect.Report, error) {
 		c.Outputs = nil
 	}
 	r, err := inspect.Of(n, c)
-	return []*inspect.Report{r}, usage.Mark(err)
+	return []*Report{{Report: r}}, usage.Mark(err)
 }
 
-func (o *Options) ofFolder(ctx context.Context, c inference.Console, what string) ([]*inspect.Report, error) {
-	m, err := trained.Open(ctx, what, weights.Options{Progress: pretrained.Lines(c.Say)})
-	if err != nil && hubref.Explicit(what) || errors.Is(err, weights.ErrFormat) {
-		return nil, usage.Mark(err)
-	}
-	if err != nil {
-		return nil, usage.Errorf("%s is not a job (.yaml), an architecture (%s) or a model's folder or file: %w",
-			what, strings.Join(nn.Architectures(), ", "), err)
-	}
-	if size := model.HeadSize(ctx, m.Folder, cmp.Or(m.Revised, m.Digest)); size > 0 {
-		if err := m.Resize(size); err != nil {
-			return nil, err
-		}
-	}
-	reports, err := o.ofNetwork(m.Network)
-	if err == nil {
-		reports[0].Licence = m.Licence
-	}
-	return reports, err
-}
-
-func (o *Options) ofJob(ctx context.Context, c inference.Console, what string) ([]*inspect.Report, error) {
+func (o *Options) ofJob(ctx context.Context, c inference.Console, what string) ([]*Report, error) {
 	spec, err := job.Load(what, o.Overrides)
 	if err != nil {
 		return nil, usage.Mark(err)
@@ -113,7 +86,11 @@ func (o *Options) ofJob(ctx context.Context, c inference.Console, what string) (
 	if err != nil {
 		return nil, err
 	}
-	reports, err := j.Networks(o.Batch, o.Optimizer)
+	var reports []*Report
+	networks, err := j.Networks(o.Batch, o.Optimizer)
+	for _, r := range networks {
+		reports = append(reports, &Report{Report: r})
+	}
 	if err != nil || !o.Int8 {
 		return reports, usage.Mark(err)
 	}

@@ -142,7 +142,7 @@ func (s *Server) consult(ctx context.Context, served *served, images []img, answ
 
 // respond writes the result of each image.
 func (s *Server) respond(ctx context.Context, w http.ResponseWriter, q question, images []img, answers []answer) {
-	body := results{Student: s.model.Digest, Head: q.served.head()}
+	body := results{ID: q.served.id, Student: s.model.Digest, Head: q.served.head()}
 	code := http.StatusOK
 	for i, a := range answers {
 		var one any
@@ -293,6 +293,7 @@ type (
 	// no missing answer for one.
 	results struct {
 		Error   *failure `json:"error,omitempty"`
+		ID      string   `json:"model_id"`
 		Student string   `json:"student"`        // digest
 		Head    string   `json:"head,omitempty"` // digest of the classifier's file
 		Results []any    `json:"results"`

@@ -150,6 +150,15 @@ func TestStudentAnswersAtShutdown(t *testing.T) {
 	}
 }
 
+func TestServerSaysWhichModelAnswers(t *testing.T) {
+	c := openCascade(t)
+	r, id := with(t, c.Model, c.Classifier, nil, nil), `"model_id":"`+c.Model.ID(c.Classifier)+`"`
+	r.shows("/v1/info", id, `"origin":[{"role":"weights","name":"unknown"`, `"licences":["unknown"]`)
+	if _, body := r.post("/v1/predict", "image/png", c.sure); !strings.Contains(string(body), id) {
+		t.Errorf("%.200s lacks %s", body, id)
+	}
+}
+
 func TestServerKeepsItsTeacher(t *testing.T) {
 	c, again := openCascade(t), openCascade(t)
 	s, err := serve.New(c.Model, c.Classifier, nil, serve.DefaultConfig())

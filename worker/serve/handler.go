@@ -14,6 +14,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"pupil/internal/base/plain"
+	"pupil/internal/job/card"
+	"pupil/internal/job/learned"
 	"pupil/internal/task/overlay"
 )
 
@@ -199,6 +201,8 @@ func top(r *http.Request, usual int) (int, error) {
 
 // information is what /v1/info reports.
 type information struct {
+	card.Summary
+
 	Student      string   `json:"student"`        // digest
 	Head         string   `json:"head,omitempty"` // digest of the classifier's file
 	Architecture string   `json:"architecture"`
@@ -230,13 +234,19 @@ type teacherInformation struct {
 	MaxQueue     int     `json:"max_queue"`
 }
 
-func (s *Server) info(w http.ResponseWriter, _ *http.Request) {
+func (s *Server) info(w http.ResponseWriter, r *http.Request) {
+	sources, err := learned.OriginOf(r.Context(), s.model)
+	if err != nil {
+		fail(w, err)
+		return
+	}
 	i := information{
 		Student: s.model.Digest, Architecture: s.model.Config.Architecture, Features: s.model.Network.Features(),
 		Classes: []string{}, MaxImages: s.config.Images, MaxBytes: s.config.MaxBody, MaxPixels: s.config.Pixels,
 		Version: s.config.Version,
 	}
 	served := s.served.Load()
+	i.Summary = card.Summary{ID: served.id, Origin: sources, Licences: sources.Licences()}
 	if p := served.predictor; p != nil {
 		i.Task, i.Head = p.Task().Name(), served.head()
 		switch traits, names := p.Task().Traits(), p.Classifier.Classes; {

@@ -12,6 +12,7 @@ import (
 
 // served is what can be replaced while the server runs. A request is answered by what there was when it came.
 type served struct {
+	id         string           // of the model with this classifier
 	predictor  *model.Predictor // nil: there is no classifier
 	explainer  *model.Explainer // nil: there are no heat maps
 	noHeatMaps error            // then: why not
@@ -42,7 +43,7 @@ func (s *served) cascade() *model.Cascade {
 // Replace has the server answer with another classifier and gallery from the next request on. Both may be nil; a gallery must be ready, and a cascade must
 // have the teacher that the server started with.
 func (s *Server) Replace(classifier *model.Classifier, g *gallery.Gallery) error {
-	next := &served{gallery: g, site: newSiteWatch(classifier)}
+	next := &served{id: s.model.ID(classifier), gallery: g, site: newSiteWatch(classifier)}
 	if old := s.served.Load(); old != nil && old.predictor != nil && old.predictor.Classifier == classifier {
 		next.site = old.site
 	}

@@ -30,6 +30,7 @@ type Model struct {
 	faces        *face.Search     // nil: images count as a whole
 	onlyAligned  bool             // the model expects faces, and cannot find them
 	engines      *pool
+	id           string
 }
 
 // Open reads the model in a folder of this machine: that of a run, which stands for its best model, or that of a student or a cascade. It also reads a
@@ -92,6 +93,7 @@ func open(ctx context.Context, name string, folder storage.Bucket, file string, 
 	if err := m.adjust(ctx, o); err != nil {
 		return nil, err
 	}
+	m.id = m.identify(o)
 	if m.engines, err = newPool(o.threads, m.newEngine); err != nil {
 		return nil, err
 	}

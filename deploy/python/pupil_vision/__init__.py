@@ -12,6 +12,7 @@ This package runs Pupil's programs, and its keywords are their flags: max_ms=20 
 from ._comparison import Comparison, compare
 from ._errors import Cancelled, Error, ImageError, UsageError
 from ._model import Model, load
+from ._origin import Source
 from ._results import Boxes, Classes, Identity, Mask, Number, Prediction, Tags
 from ._score import Score
 from ._training import Run, train, update
@@ -30,6 +31,7 @@ __all__ = [
     "Prediction",
     "Run",
     "Score",
+    "Source",
     "Tags",
     "UsageError",
     "compare",

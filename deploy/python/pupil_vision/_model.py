@@ -14,6 +14,7 @@ from numpy.typing import NDArray
 from ._command import Command, flags, run
 from ._errors import ImageError, UsageError
 from ._images import Images
+from ._origin import Source
 from ._requests import Requests, Result, absolute
 from ._results import Identity, Prediction, identity, parse
 from ._score import Score, parse_score
@@ -39,13 +40,21 @@ class Model:
         self._keywords: dict[str, Any] = dict(keywords)
         self._bgr = bgr
         self._server = Server([*flags(Load, keywords), "--", os.fspath(student)])
-        with closing(self._server.send("GET", "/v1/info")) as connection, self._server.watched():
-            info = json.load(connection.getresponse())
+        info = self._info()
         self._legend = {key["class"]: key["colour"] for key in info.get("legend", [])}
         self.task: str | None = info.get("task")
         """classes, tags, number, masks or boxes; None if the model has only features."""
         self.classes: list[str] = info["classes"] or info.get("tags") or list(self._legend)
         self.features: int = info["features"]
+        self.origin: list[Source] = [Source._parse(entry) for entry in info["origin"]]
+        """The starting weights and the teachers, through all of the model's updates and cuts."""
+        self.licences: list[str] = info["licences"]
+        """Those of the origin, each once. One of them may be "unknown"."""
+
+    @property
+    def id(self) -> str:
+        """Identifies the model as it answers now, for a log. It changes when the model does, as after pupil calibrate."""
+        return str(self._info()["model_id"])
 
     def __enter__(self) -> Self:
         return self
@@ -124,6 +133,10 @@ class Model:
             raise UsageError("a teacher with words cannot be exported; train a student with those classes")
         shared = {key: value for key, value in self._keywords.items() if key in Export.__annotations__}
         return dict(run("worker", "export", Export, shared | dict(keywords), self._student, more=[f"--out={os.fspath(out)}"]))
+
+    def _info(self) -> dict[str, Any]:
+        with closing(self._server.send("GET", "/v1/info")) as connection, self._server.watched():
+            return dict(json.load(connection.getresponse()))
 
     def _results(self, route: str, images: Images, broken: str, bgr: bool | None, ahead: bool = True) -> Iterator[Result]:
         if broken not in ("fail", "skip"):

@@ -47,7 +47,7 @@ def photos(tmp_path_factory):
 def worker(*words):
     """Returns the lines of JSON that a command prints."""
     out = subprocess.run(["worker", *words, *["--json"] * (words[0] != "extract")], stdout=subprocess.PIPE, check=True).stdout
-    return [json.loads(line) for line in out.splitlines()] if words[0] in ("predict", "extract") else None
+    return [json.loads(line) for line in out.splitlines()] if words[0] in ("predict", "extract", "inspect") else None
 
 
 @contextmanager

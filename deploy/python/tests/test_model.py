@@ -49,6 +49,14 @@ def test_classes_are_those_of_predict(model, photos):
     assert model.predict([]) == [] and model.task == "classes" and "Bag" in model.classes
 
 
+def test_origin_and_identifier_are_those_of_inspect(model):
+    [[want]] = worker("inspect", GIVEN / "classes")
+    assert model.id == want["model_id"] and model.licences == want["licences"] == ["unknown"]
+    assert [(s.role, s.name, s.licence) for s in model.origin] == [("weights", "unknown", "unknown")]
+    with pupil.load(GIVEN / "classes", int8=True) as rounded:
+        assert rounded.id != model.id
+
+
 def test_inputs_of_all_kinds_keep_their_order(model, photos):
     first = sorted((photos / "Bag").iterdir())[0]
     names = [p.name for p in model.predict([NOISE, photos / "Trouser", first, str(photos / "Sneaker" / "*.png"), NOISE])]

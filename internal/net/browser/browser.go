@@ -72,6 +72,8 @@ type About struct {
 	Rounded    bool       // resized pixels are whole numbers
 	Background [3]uint8   // under transparent pixels
 	Levels     [2]float64 // the values of a 16-bit image that are black and white; zeros: 0 and 65535
+
+	Metadata map[string]string // that the page does not need; may be empty
 }
 
 // Model returns model.js, which goes next to the Page and the Engine. It is a script, since a page that is opened as a file may not read others.
@@ -106,6 +108,9 @@ func Model(g *graph.Graph, about About) ([]byte, error) {
 	model["background"], model["rounded"] = about.Background, about.Rounded || g.Input.Interpolation == "bicubic"
 	if about.Levels != [2]float64{} {
 		model["levels"] = about.Levels
+	}
+	if len(about.Metadata) > 0 {
+		model["metadata"] = about.Metadata
 	}
 	if d := about.Detector; d != nil {
 		model["novelty"] = map[string]any{

@@ -29,6 +29,7 @@ type Model struct {
 	Names       []string  // of the classes or tags; nil: there are none
 	Thresholds  []float64 // for each name; nil: there are none
 	Preparation []string  // lines that say how an image becomes the input
+	Origin      []string  // lines that say what the network is made from
 }
 
 //go:embed *.tmpl

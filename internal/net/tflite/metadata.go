@@ -49,7 +49,11 @@ func (w *writer) modelMetadata(outputs []string) []byte {
 		described = append(described, f.table(f.CreateString(name), nil, nil, f.table(featureProperties, f.table()), nil, nil, files))
 	}
 	graph := f.table(nil, nil, list(input), list(described...))
-	root := f.table(f.CreateString("student"), f.CreateString(w.Description), nil, list(graph), nil, nil, nil, f.CreateString(metadataParser))
+	var licence any
+	if w.Licence != "" {
+		licence = f.CreateString(w.Licence)
+	}
+	root := f.table(f.CreateString("student"), f.CreateString(w.Description), nil, list(graph), nil, licence, nil, f.CreateString(metadataParser))
 	f.FinishWithFileIdentifier(root, []byte(metadataName))
 	return f.FinishedBytes()
 }

@@ -19,6 +19,7 @@ type Options struct {
 	Map         encode.Map     // in its place, for a graph with a decoder
 	Frame       image.Point    // the size that such a file takes, and resizes for the graph; zero: the graph's own
 	Description string
+	Licence     string // for the standard metadata
 	Metadata    []byte // under the name pupil
 	Labels      []byte // the names of the classes, one a line; nil: there are none
 }

@@ -11,6 +11,7 @@ import (
 
 	"pupil/internal/base/usage"
 	"pupil/internal/base/version"
+	"pupil/internal/job/learned"
 	"pupil/internal/learn/confidence"
 	"pupil/internal/model"
 	"pupil/internal/model/inference"
@@ -265,6 +266,9 @@ func (e *Exporter) Config(ctx context.Context, m *model.Model) (c export.Config,
 		return c, err
 	}
 	c.StandIn, c.Name = standIn.Encode(), e.Name
+	if c.Origin, err = learned.OriginOf(ctx, m); err != nil {
+		return c, err
+	}
 	if err := e.shapeInput(m, &c); err != nil {
 		return c, err
 	}
