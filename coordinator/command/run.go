@@ -42,6 +42,8 @@ type runFlags struct {
 	example          bool
 	traces           tracing.Config
 
+	gated bool // the comparison of update --gate follows, in place of that on the held-out images
+
 	// These are set by train.
 	cores   int          // that the workers share; 0: all
 	hint    string       // the command that resumes the run
@@ -218,6 +220,10 @@ func (f *runFlags) printResult(w io.Writer, file string, s *evaluate.Summary) er
 	}
 	if now := s.Choice.Offer(job.BestCascade); now != nil && f.made != nil && f.made.OldTeacherShare != nil {
 		notes += fmt.Sprintf("The cascade's teacher gets %.0f%% of the held-out images; before the update it got %.0f%%.\n", 100*now.TeacherShare, 100**f.made.OldTeacherShare)
+	}
+	if f.gated {
+		s = new(*s)
+		s.Comparison = nil
 	}
 	var long strings.Builder
 	_ = printSummary(&long, s, file, f.set) // a Builder does not fail

@@ -73,7 +73,7 @@ func updateCommand() *cobra.Command {
 				return err
 			}
 			c.Pictures, c.Unlabelled = cmp.Or(unsure.Sorted(c.Pictures), c.Pictures), cmp.Or(unsure.Sorted(c.Unlabelled), c.Unlabelled)
-			if err := g.check(args[0]); err != nil {
+			if err := g.check(args[0], &f.run); err != nil {
 				return err
 			}
 			if folder, err = f.update(cmd, c, exactly); err != nil {

@@ -32,8 +32,9 @@ func (g *gate) add(flags *pflag.FlagSet) {
 	config.MaxLossFlag(flags, &g.maxLoss, "with --gate")
 }
 
-// check refuses what would otherwise fail only after the training.
-func (g *gate) check(name string) error {
+// check refuses what would otherwise fail only after the training, and tells the run whether a comparison follows.
+func (g *gate) check(name string, run *runFlags) error {
+	run.gated = g.images != ""
 	switch _, err := os.Stat(g.images); {
 	case g.images == "" && g.maxLoss != nil:
 		return config.Usagef("--max-loss is for --gate; add that with labelled test images, or leave it out")

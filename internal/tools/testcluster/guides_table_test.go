@@ -140,7 +140,8 @@ var guides = []guidePage{
 		changes: []string{
 			`more-photos --labels`, "birds-2 --labels",
 			`Bengal,c2=Birman`, "Bag,c2=Sneaker",
-			`--test new-photos`, "$0 --assume intended" + anyLoss,
+			`--(test|gate) new-photos`, "$0 --assume intended" + anyLoss,
+			`this-week`, "more-photos",
 			`cats(/best| --unlabelled)`, "cars$1",
 			`--keep-unsure`, "--teacher-share 0.3 $0", // Otherwise the student is sure of all these images.
 		},
