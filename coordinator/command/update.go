@@ -38,6 +38,8 @@ func updateCommand() *cobra.Command {
 			"IMAGES are laid out as for `pupil train`. They may be only the new ones, or the whole grown collection: old\n" +
 			"images are recognised by their content, and take the label that they have now. Held-out images stay held out.\n" +
 			"The old images come from the job's own copy or, if that is gone, from the few exemplars that its run has kept.\n\n" +
+			"A class whose images come back under other labels is renamed, split or merged; --reclassify says so where they do not.\n" +
+			"Labels that seem to be swapped stop the update, unless you pass --assume intended.\n\n" +
 			"With --unlabelled or --site, IMAGES may be left out. A cascade's folder of --keep-unsure (see pupil predict) has the\n" +
 			"teacher's features of its images, so they are not computed again. Without IMAGES, any labels that you gave them in\n" +
 			"the studio count.\n\n" +
@@ -53,11 +55,12 @@ func updateCommand() *cobra.Command {
 			"  pupil update flowers --site greenhouse/\n" +
 			"  pupil update flowers photos/ --replace\n" +
 			"  pupil update live more-photos/ --gate test-photos/\n" +
+			"  pupil update flowers --reclassify tulip=bulb,crocus=bulb\n" +
 			"  pupil update flowers-2 more-photos/ --exactly\n" +
 			"  pupil update flowers more-photos/ --for-cluster\n" +
 			"  pupil update flowers s3://bucket/more-photos --for-cluster",
 		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) == 1 && (f.job.given.Unlabelled != "" || len(f.job.given.Sites) > 0) {
+			if len(args) == 1 && (f.job.given.Unlabelled != "" || len(f.job.given.Sites)+len(update.Reclassify) > 0) {
 				return nil
 			}
 			return config.Args(min(max(len(args), 2), 3), "a job's folder, a folder of images, --unlabelled or --site, and optionally a folder for the new student")(cmd, args)
@@ -89,6 +92,7 @@ func updateCommand() *cobra.Command {
 	flags.StringVar(&c.Teacher, "teacher", "", "trained network to learn from, as for pupil train but not a file of features, or none (default: the old job's)")
 	flags.StringSliceVar(&c.Classes, "classes", nil, "comma-separated names of new classes, for a student that was trained from class names")
 	flags.StringSliceVar(&c.Rename, "rename", nil, "read a label of IMAGES as another class: LABEL=CLASS, comma-separated (default: capitals and Label Studio's aliases are recognised)")
+	flags.StringSliceVar(&update.Reclassify, "reclassify", nil, "rename, split or merge the student's classes: OLD=NEW, comma-separated, such as cat=Bengal,cat=Persian or cat=pet,dog=pet (default: as the old images among IMAGES show)")
 	flags.BoolVar(&update.Replace, "replace", false, "IMAGES are the whole collection: drop the old images and classes that it lacks")
 	flags.BoolVar(&exactly, "exactly", false, "continue JOB's own student, even if it has later updates")
 	g.add(flags)
@@ -175,6 +179,11 @@ func printChanges(w io.Writer, c *plan.Changes) {
 		renamed = append(renamed, class+" to "+c.Renamed[class])
 	}
 	add(len(renamed), fmt.Sprintf("%s (%s)", count(len(renamed), "renamed class"), task.Some(renamed, listed)))
+	var reclassified []string
+	for _, class := range slices.Sorted(maps.Keys(c.Reclassified)) {
+		reclassified = append(reclassified, class+" into "+strings.Join(c.Reclassified[class], " + "))
+	}
+	add(len(reclassified), fmt.Sprintf("%s (%s)", count(len(reclassified), "split or merged class"), task.Some(reclassified, listed)))
 	add(len(c.Dropped), fmt.Sprintf("%s (%s)", count(len(c.Dropped), "dropped class"), task.Some(c.Dropped, listed)))
 	fmt.Fprintln(w, strings.Join(parts, ", "))
 }

@@ -163,7 +163,7 @@ func (d draft) requirements() recipe.Requirements {
 	w.Labelled, w.Unlabelled, w.Reserved, w.TeacherSeconds, w.OwnHead = t.labelled, t.unlabelled, t.after, t.viewSeconds, t.ownHead
 	w.OnlyExamples = d.onlyExamples()
 	if u := d.survey.update; u != nil {
-		w.Previous = u.previous(t.inherited)
+		w.Previous = u.previous(t.inherited, s.classes)
 		if u.length > 0 && d.survey.newAtSites() > 0 { // however soon the first run was done at home
 			w.Previous.Length = max(w.Previous.Length, threshold.SiteEpochs*min(s.train.images, threshold.ManyImages))
 		}

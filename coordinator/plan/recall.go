@@ -37,12 +37,14 @@ func (v *surveyor) chooseRecalls(ctx context.Context) (confidence.Recalls, error
 		return nil, usage.Errorf("the model has --min-recall %s, which a shrunk student cannot keep; pass --min-recall %s, and set it again with pupil calibrate",
 			plain.Line(old.String()), confidence.NoRecalls)
 	}
-	for name, recall := range old {
-		if u := v.update; u != nil {
-			name = cmp.Or(u.changes.Renamed[name], name)
-		}
+	if v.update != nil {
+		old = v.update.parent.Heirs.Recalls(old)
+	}
+	for _, name := range old.Names() {
 		if v.update != nil && !slices.Contains(v.update.changes.Dropped, name) || slices.Contains(v.labelled.Classes, name) {
-			kept[name] = recall
+			kept[name] = old[name]
+		} else if v.update != nil {
+			v.warn("the recall of %.80q ends with that class", name)
 		}
 	}
 	if len(kept) > 0 {

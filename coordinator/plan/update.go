@@ -31,7 +31,8 @@ type Update struct {
 	Rejected   bool     // From's own comparison has advised against it
 	PassedOver []Passed // the updates after From
 
-	Renamed map[string]string // the new names of old classes; nil: they are found from the images
+	Heirs      lineage.Heirs // of the old classes; nil: they are found from the images and from Reclassify
+	Reclassify []string      // OLD=NEW, for old classes that are renamed, split or merged
 }
 
 // Passed is an update that another does not build on.
@@ -71,8 +72,9 @@ type Changes struct {
 	Dropped    []string `json:"dropped_classes,omitempty"`
 	Views      int      `json:"views"` // images that the steps of the first run took, the yardstick for each update's length
 
-	Renamed map[string]string `json:"renamed_classes,omitempty"` // the new names of old classes
-	Afresh  bool              `json:"afresh,omitempty"`          // the student starts from the weights that the first run started from
+	Renamed      map[string]string `json:"renamed_classes,omitempty"` // the new names of old classes
+	Reclassified lineage.Heirs     `json:"reclassified,omitempty"`    // the old classes that are split or merged
+	Afresh       bool              `json:"afresh,omitempty"`          // the student starts from the weights that the first run started from
 
 	PassedOver []Passed `json:"passed_over,omitempty"` // as in Update
 }
@@ -88,19 +90,21 @@ type continuation struct {
 	length  int  // as in recipe.Previous
 	grouped bool // Config.Groups is that of the old job
 
+	labels map[string]int // of each class, before the update
 	grown  []string       // the classes whose labels are mostly new
 	origin *recipe.Origin // nil: the update starts from the old student
 }
 
-// previous says what the job must keep of the old one. taught says that it has the same teacher.
-func (c *continuation) previous(taught bool) *recipe.Previous {
+// previous says what the job must keep of the old one. taught says that it has the same teacher, and classes are its own.
+func (c *continuation) previous(taught bool, classes []string) *recipe.Previous {
 	old, length := c.parent.Config, c.length
 	if c.origin != nil && length > 0 {
 		length = max(length, c.changes.Views)
 	}
 	return &recipe.Previous{
 		Job: c.parent.Spec, Taught: taught, Length: length, Origin: c.origin, Exemplars: c.parent.Gone != nil,
-		Whole: old.Crop == string(augment.CutSquash), Resize: old.Resize, Decoder: old.Decoder, Aspect: old.Aspect,
+		Renamed: c.parent.Heirs.Pairs(c.parent.OwnClasses(), classes),
+		Whole:   old.Crop == string(augment.CutSquash), Resize: old.Resize, Decoder: old.Decoder, Aspect: old.Aspect,
 	}
 }
 
@@ -184,6 +188,9 @@ func (v *surveyor) readUpdate(ctx context.Context) (err error) {
 	if v.start, err = v.models.open(ctx, "the old student", v.Start, startFolder); err != nil {
 		return err
 	}
+	if err := v.checkSwapped(ctx); err != nil {
+		return err
+	}
 	if err := v.renameInStart(); err != nil {
 		return err
 	}
@@ -196,7 +203,6 @@ func (v *surveyor) findParent(ctx context.Context) (err error) {
 	if v.update.parent, err = lineage.Find(ctx, v.Update.From); err != nil {
 		return usage.Mark(err)
 	}
-	v.update.parent.Renamed = v.Update.Renamed
 	t, err := tasks.Find(v.update.parent.Config.Task)
 	if err != nil {
 		return usage.Mark(err)
@@ -211,7 +217,7 @@ func (v *surveyor) findParent(ctx context.Context) (err error) {
 	}
 	v.inheritGroups(ctx)
 	v.listing = v.update.parent.Config.Provenance.Weights
-	return nil
+	return v.declareHeirs()
 }
 
 // firstViews returns Changes.Views.
@@ -232,7 +238,14 @@ func (v *surveyor) inheritNames() error {
 		}
 		return nil
 	}
-	n.prompt, n.other, n.descriptions = t.Head.Prompt, cmp.Or(v.Update.Renamed[t.Head.Other], t.Head.Other), t.Head.Descriptions
+	heirs := v.update.parent.Heirs
+	n.prompt, n.other, n.descriptions = t.Head.Prompt, cmp.Or(heirs.Renames()[t.Head.Other], t.Head.Other), t.Head.Descriptions
+	described, _ := classname.Parse(n.descriptions) // The old job has checked them.
+	for _, class := range v.update.parent.OwnClasses() {
+		if heirs.Dissolved(class) && class == n.other || described[class] != nil && (heirs.Dissolved(class) || len(heirs[class]) == 1) {
+			return fmt.Errorf("the teacher finds %.80q by its name or description, so an update cannot reclassify it; use pupil train with the new --classes", class)
+		}
+	}
 	if more := classname.Descriptions(v.Descriptions).String(); more != "" && n.descriptions != "" {
 		n.descriptions += "," + more
 	} else if more != "" {

@@ -31,7 +31,7 @@ func (v *surveyor) readNewImages(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := v.followRenames(ctx, parts); err != nil {
+	if err := v.findHeirs(ctx, parts); err != nil {
 		return err
 	}
 	parts, validation := v.takeValidation(parts)
@@ -82,12 +82,12 @@ func (v *surveyor) merge(ctx context.Context, parts dataset.Parts, more *dataset
 	if v.traits().Noun == "" {
 		classes = had
 	}
-	c.Added, c.Dropped = subset.Without(classes, had), subset.Without(had, classes)
+	c.Added = subset.Without(classes, had)
 	old, err := lineage.NewMerge(ctx, p, classes, replace)
 	if err != nil {
 		return nil, fmt.Errorf("read the old images: %w", err)
 	}
-	before := labelsByClass(old.Train, old.Test)
+	v.update.labels = labelsByClass(old.Train, old.Test)
 	if v.Groups == None {
 		dataset.Parts{old.Train, old.Test}.Ungroup()
 	}
@@ -112,6 +112,10 @@ func (v *surveyor) merge(ctx context.Context, parts dataset.Parts, more *dataset
 			c.New += len(s.Images)
 		}
 	}
+	if classes, err = v.settleClasses(old, parts, more); err != nil {
+		return nil, err
+	}
+	c.Added, c.Dropped = subset.Without(classes, had), subset.Without(had, classes)
 	if replace && len(parts) > 1 {
 		c.Removed = old.Finish() - len(parts[1].Images)
 		old.Release()
@@ -119,7 +123,7 @@ func (v *surveyor) merge(ctx context.Context, parts dataset.Parts, more *dataset
 		c.Removed = old.Finish()
 	}
 	c.Removed, c.Relabelled, c.Known, c.Old = max(0, c.Removed), old.Relabelled, old.Known, len(old.Train.Images)+len(old.Test.Images)
-	v.update.grown = mostlyNew(classes, c.Added, before, labelsByClass(append(dataset.Parts{old.Train, old.Test}, parts...)...))
+	v.update.grown = mostlyNew(classes, slices.Concat(c.Added, p.Heirs.Merged(p.OwnClasses())), v.update.labels, labelsByClass(append(dataset.Parts{old.Train, old.Test}, parts...)...))
 	t, _ := tasks.Find(v.Task) // findParent has checked the name
 	if scale, ok := t.(task.Binned); ok {
 		bins := lineage.Bins(scale, had, slices.Concat(old.Train.Images, parts[0].Images))
@@ -169,7 +173,7 @@ func (v *surveyor) alignAnnotations(had []string, old *lineage.Merge, parts data
 // checkUpdate refuses an update that changes nothing or would forget a class, and warns of what it cannot know.
 func (v *surveyor) checkUpdate(old *lineage.Merge, fresh *dataset.Source) error {
 	p, c := v.update.parent, &v.update.changes
-	if c.New+c.Relabelled+c.Removed+len(c.Added)+len(c.Renamed) == 0 && (v.budget.open() || len(v.sources) == 0) {
+	if c.New+c.Relabelled+c.Removed+len(c.Added)+len(p.Heirs) == 0 && (v.budget.open() || len(v.sources) == 0) {
 		return &NothingNew{Student: p.Student, Known: c.Known}
 	}
 	if len(fresh.Classes) == 0 && len(c.Dropped) > 0 {

@@ -28,10 +28,13 @@ func (v *surveyor) recogniseClasses(parts dataset.Parts) error {
 	}
 	renames, err := partition.ParseRenames(v.Rename, given)
 	if err != nil {
-		return usage.Errorf("--rename: %w", err)
+		return usage.Errorf("--rename: %w; to change the student's own classes, use --reclassify", err)
 	}
 	old := v.update.parent.Classes()
 	merged := renames.Recognise(old, given, aliases)
+	if err := v.readAsHeirs(renames, given); err != nil {
+		return err
+	}
 	var changes []string
 	for _, label := range slices.Sorted(maps.Keys(renames)) {
 		if renames[label] != label {

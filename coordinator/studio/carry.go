@@ -11,24 +11,21 @@ import (
 
 // This file hands what the user has chosen for the student in use on to the next one.
 
-// recallsOf returns those of a training's student for classes, by the names that these have now. Training 0 has none.
+// recallsOf returns those of a training's student for classes, by what these have become. Training 0 has none.
 func (s *Studio) recallsOf(ctx context.Context, number int) (confidence.Recalls, error) {
-	p, wanted := s.project, confidence.Recalls{}
+	p := s.project
 	if number == 0 || p.located.Load() {
-		return wanted, nil
+		return nil, nil
 	}
-	names, err := p.names(number)
+	heirs, err := s.heirs(ctx, number)
 	if err != nil {
 		return nil, err
 	}
 	_, c, err := openClassifier(ctx, p.training(number, runFolder, wire.StudentFolder))
 	if err != nil || c == nil {
-		return wanted, err
+		return nil, err
 	}
-	for class, recall := range c.Recalls() {
-		wanted[names.now(class)] = recall
-	}
-	return wanted, nil
+	return heirs.Recalls(c.Recalls()), nil
 }
 
 // carryRecalls gives a training's models the recalls of another's student.

@@ -51,6 +51,7 @@ func (s *Studio) routes() map[string]route {
 		"POST /pictures/move":  s.editing(s.move),
 		"POST /classes/add":    s.editing(s.addClass),
 		"POST /classes/rename": s.editing(s.renameClass),
+		"POST /classes/split":  s.editing(s.splitClass),
 		"POST /classes/remove": s.editing(s.removeClass),
 		"POST /plan":           s.plan,
 		"POST /labelled":       s.labelled,

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"pupil/coordinator/plan/lineage"
 	"pupil/coordinator/studio/album"
 	"pupil/internal/base/subset"
 	"pupil/internal/job/wire"
@@ -238,7 +239,15 @@ func (s *Studio) better(ctx context.Context, number, before int) int {
 	if err != nil || before == 0 {
 		return number
 	}
-	if old, err := s.tested(ctx, before); err == nil && old.beats(now) {
+	old, err := s.tested(ctx, before)
+	var heirs lineage.Heirs
+	if err == nil && !s.project.located.Load() {
+		heirs, err = s.reclassified(ctx, before, old.Renamed)
+	}
+	if len(heirs) > 0 {
+		err = errors.Join(s.project.regroup(&old, heirs), s.project.regroup(&now, heirs))
+	}
+	if err == nil && old.beats(now) {
 		return before
 	}
 	return number

@@ -16,8 +16,9 @@ func (s *Studio) makeJob(ctx context.Context, c plan.Config, w *request) (*plan.
 		return plan.Make(ctx, c)
 	}
 	short := c
-	update, byNames := s.project.updateOf(w.From)
+	update, byNames := s.updateOf(ctx, w.From)
 	short.Update, short.HoldOut = update, 0 // It keeps the old held-out images.
+	short.Assume = "intended"               // The user has seen each image under its label.
 	located := s.project.located.Load()
 	if located && c.Teacher != plan.None { // the old teacher stays, whichever the page shows now
 		short.Teacher = ""
@@ -40,17 +41,18 @@ func (s *Studio) makeJob(ctx context.Context, c plan.Config, w *request) (*plan.
 }
 
 // updateOf returns nil if a student's job is lost. It also reports whether that job's teacher read the classes' names.
-func (p *Project) updateOf(number int) (u *plan.Update, byNames bool) {
+func (s *Studio) updateOf(ctx context.Context, number int) (u *plan.Update, byNames bool) {
+	p := s.project
 	var old request
 	spec, err := job.Load(p.training(number, jobFolder, plan.File), nil)
 	if err != nil || readJSON(p.training(number, requestFile), &old) != nil {
 		return nil, false
 	}
-	called, err := p.names(number)
+	heirs, err := s.heirs(ctx, number)
 	if err != nil {
 		return nil, false
 	}
-	u = &plan.Update{From: p.training(number, jobFolder), Renamed: called.changes()}
+	u = &plan.Update{From: p.training(number, jobFolder), Heirs: heirs}
 	u.Replace = true // which drops the images that have joined the test set since
 	if old.Made != nil && old.Made.Update != nil {
 		u.Views = old.Made.Update.Views

@@ -11,17 +11,20 @@ import (
 	"pupil/internal/task/tasks"
 )
 
-// Classes returns the parent's, or its tags or bins, by their names in the update.
-func (p *Parent) Classes() []string {
+// OwnClasses returns the parent's classes, tags or bins as it has learned them.
+func (p *Parent) OwnClasses() []string {
 	if p.Train != nil {
-		return p.Names(p.Train.Manifest().Classes)
+		return p.Train.Manifest().Classes
 	}
-	return p.Names(p.Config.Classes)
+	return p.Config.Classes
 }
+
+// Classifies reports whether each of the parent's images has at most one class.
+func (p *Parent) Classifies() bool { return tasks.Traits(p.Config.Task).ByClass }
 
 // Extractor reports whether the parent has features only, and gives no answers.
 func (p *Parent) Extractor() bool {
-	return len(p.Classes()) == 0 && tasks.Traits(p.Config.Task).ByClass
+	return len(p.OwnClasses()) == 0 && p.Classifies()
 }
 
 // Extend returns the classes of an update: the old ones in their order, so that they keep their numbers, and then those of the given ones that are new.

@@ -26,11 +26,14 @@ type Merge struct {
 	Relabelled int      // those that it has with another label, or without one
 	Unmatched  []string // files that it has learned, but whose reduced copy was not found
 
+	Moved map[[2]string]int // the relabelled images that have a class before and after, by these two
+
 	replace   bool
 	bySum     map[string][]*dataset.Image
 	byName    map[string][]*dataset.Image // without folders
 	originals map[string]string           // see dataset.Dataset.Originals
 	given     map[*dataset.Image]bool
+	orphans   map[*dataset.Image]bool // that have lost their labels by a split, and whether they may stay without one
 	names     map[entry]bool
 }
 
@@ -42,8 +45,8 @@ type entry struct {
 // NewMerge lists a parent's images, and gives them the update's classes. With replace, only those that are given again will stay.
 func NewMerge(ctx context.Context, p *Parent, classes []string, replace bool) (m *Merge, err error) {
 	m = &Merge{
-		replace: replace, bySum: map[string][]*dataset.Image{}, byName: map[string][]*dataset.Image{},
-		originals: map[string]string{}, given: map[*dataset.Image]bool{}, names: map[entry]bool{},
+		Moved: map[[2]string]int{}, replace: replace, bySum: map[string][]*dataset.Image{}, byName: map[string][]*dataset.Image{},
+		originals: map[string]string{}, given: map[*dataset.Image]bool{}, orphans: map[*dataset.Image]bool{}, names: map[entry]bool{},
 	}
 	if m.Train, err = m.list(ctx, p, p.Train, classes); err != nil {
 		return nil, err
@@ -52,7 +55,7 @@ func NewMerge(ctx context.Context, p *Parent, classes []string, replace bool) (m
 		return nil, err
 	}
 	detected := p.Spec != nil && p.Spec.Teacher != nil && p.Spec.Teacher.Head.Detect && !slices.ContainsFunc(m.Test.Images, Labelled)
-	if len(p.Classes()) > 0 && p.Test != nil && (len(p.Test.Manifest().Classes) == 0 || detected) { // unlabelled images cannot measure an update
+	if len(p.OwnClasses()) > 0 && p.Test != nil && (len(p.Test.Manifest().Classes) == 0 || detected) { // unlabelled images cannot measure an update
 		m.Release()
 	}
 	m.index()
@@ -63,9 +66,12 @@ func (m *Merge) list(ctx context.Context, p *Parent, d *dataset.Dataset, classes
 	if d == nil {
 		return &dataset.Source{Task: p.Config.Task, Classes: classes}, nil
 	}
-	s, err := p.source(ctx, d)
+	s, err := d.Source(ctx)
 	if err != nil {
 		return nil, err
+	}
+	for _, i := range p.relabel(s) {
+		m.orphans[&s.Images[i]] = true
 	}
 	partition.Relabel(s, classes)
 	originals, err := d.Originals(ctx)
@@ -171,6 +177,9 @@ func (m *Merge) adopt(image dataset.Image, copies []*dataset.Image) {
 		m.Known++
 		return
 	}
+	if from := copies[0].Label; from >= 0 && image.Label >= 0 {
+		m.Moved[[2]string{m.Train.Classes[from], m.Train.Classes[image.Label]}]++
+	}
 	if m.Relabelled++; at == "" && was != "" {
 		image.Name = site.Mark(was, image.Name)
 	}
@@ -206,13 +215,31 @@ func (m *Merge) claimName(image *dataset.Image) {
 	m.names[entry{image.Label, image.Name}] = true
 }
 
-// Finish removes the images that were replaced, and held-out ones whose class is not among the update's. It returns their number.
+// Orphans counts the images of split classes that were not given a new label: those that Finish will remove, and those that stay without a label. Only
+// training images stay, and only with keep.
+func (m *Merge) Orphans(keep bool) (left, unlabelled int) {
+	for _, s := range []*dataset.Source{m.Train, m.Test} {
+		for i := range s.Images {
+			switch image := &s.Images[i]; {
+			case !m.orphans[image] || Labelled(*image) || m.replace:
+			case keep && s == m.Train:
+				unlabelled++
+			default:
+				m.orphans[image] = false
+				left++
+			}
+		}
+	}
+	return left, unlabelled
+}
+
+// Finish removes the images that were replaced or that Orphans has left out, and held-out ones whose class is not among the update's. It returns their number.
 func (m *Merge) Finish() (removed int) {
 	for _, s := range []*dataset.Source{m.Train, m.Test} {
 		var kept []dataset.Image
 		for i, image := range s.Images {
 			useless := s == m.Test && len(s.Classes) > 0 && !Labelled(image) && site.Of(image.Name) == ""
-			if !useless && (!m.replace || m.given[&s.Images[i]]) {
+			if stays, orphan := m.orphans[&s.Images[i]]; !useless && (stays || !orphan) && (!m.replace || m.given[&s.Images[i]]) {
 				kept = append(kept, image)
 			}
 		}

@@ -147,19 +147,31 @@ func TestMergeKeepsSites(t *testing.T) {
 	}
 }
 
-func TestRenamedClassesAreFoundByTheirImages(t *testing.T) {
+func TestHeirsAreFoundByTheirImages(t *testing.T) {
 	p := &lineage.Parent{Train: pack(t, open(t, map[string]int{"cat/1.png": 1, "cat/2.png": 2, "dog/3.png": 3, "dog/4.png": 4}, ""), imagefile.Side)}
 	for name, c := range map[string]struct {
 		given map[string]int
 		want  string
 	}{
-		"renamed, with more": {map[string]int{"puss/1.png": 1, "puss/2.png": 2, "puss/5.png": 5, "fox/6.png": 6}, "map[cat:puss]"},
-		"split":              {map[string]int{"lynx/1.png": 1, "fox/6.png": 6}, "map[]"},
-		"merged":             {map[string]int{"pet/1.png": 1, "pet/2.png": 2, "pet/3.png": 3, "pet/4.png": 4, "fox/6.png": 6}, "map[]"},
-		"still there":        {map[string]int{"lynx/1.png": 1, "lynx/2.png": 2, "cat/5.png": 5}, "map[]"},
+		"renamed, with more": {map[string]int{"puss/1.png": 1, "puss/2.png": 2, "puss/5.png": 5, "fox/6.png": 6}, "map[cat:[puss]]"},
+		"split":              {map[string]int{"lynx/1.png": 1, "fox/6.png": 6}, "map[cat:[cat lynx]]"},
+		"merged":             {map[string]int{"pet/1.png": 1, "pet/2.png": 2, "pet/3.png": 3, "pet/4.png": 4, "fox/6.png": 6}, "map[cat:[pet] dog:[pet]]"},
+		"still there":        {map[string]int{"lynx/1.png": 1, "lynx/2.png": 2, "cat/5.png": 5}, "map[cat:[cat lynx]]"},
 	} {
-		if got := fmt.Sprint(must(p.FindRenamed(t.Context(), dataset.Parts{open(t, c.given, "")}))); got != c.want {
+		if got := fmt.Sprint(must(p.FindHeirs(t.Context(), dataset.Parts{open(t, c.given, "")}, false))); got != c.want {
 			t.Errorf("%s: %s, want %s", name, got, c.want)
 		}
+	}
+}
+
+// The images of a split class that get no new label lose their old one, even if another class takes its name.
+func TestOrphansOfASplit(t *testing.T) {
+	p := &lineage.Parent{
+		Train: pack(t, open(t, map[string]int{"cat/1.png": 1, "cat/2.png": 2, "dog/3.png": 3}, ""), imagefile.Side),
+		Test:  pack(t, open(t, map[string]int{"cat/4.png": 4, "cat/5.png": 5}, ""), imagefile.Side),
+		Heirs: lineage.Heirs{"cat": {"lynx", "puma"}, "dog": {"cat"}},
+	}
+	if got := merge(t, p, open(t, map[string]int{"lynx/1.png": 1, "puma/4.png": 4}, ""), false); got != "[/cat/2.png cat/3.png lynx/1.png] [puma/4.png] []" {
+		t.Error(got)
 	}
 }

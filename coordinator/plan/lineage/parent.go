@@ -11,7 +11,6 @@ import (
 
 	"pupil/internal/data/dataset"
 	"pupil/internal/data/exemplar"
-	"pupil/internal/data/partition"
 	"pupil/internal/data/splitname"
 	"pupil/internal/job"
 	"pupil/internal/job/learned"
@@ -33,7 +32,7 @@ type Parent struct {
 	Train, Test *dataset.Dataset // nil: there is none
 	Gone        error            // why they are not the job's, but at best the run's exemplars
 
-	Renamed partition.Renames // the names that its classes have in the update, where they differ
+	Heirs Heirs // of its classes in the update
 }
 
 // Config is a student's config.json.
@@ -153,14 +152,9 @@ func (p *Parent) Validation(ctx context.Context) (*dataset.Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p.source(ctx, d)
-}
-
-// source lists one of the parent's datasets, with the update's names for the classes.
-func (p *Parent) source(ctx context.Context, d *dataset.Dataset) (*dataset.Source, error) {
 	s, err := d.Source(ctx)
 	if err == nil {
-		p.Renamed.Apply(s)
+		p.relabel(s)
 	}
 	return s, err
 }

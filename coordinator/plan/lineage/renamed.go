@@ -13,31 +13,43 @@ import (
 	"pupil/internal/data/partition"
 )
 
-// Names returns what some of the parent's classes are called in the update.
-func (p *Parent) Names(classes []string) []string {
-	names := slices.Clone(classes)
-	for i, class := range classes {
-		names[i] = cmp.Or(p.Renamed[class], class)
+// Classes returns those of the parent's classes, tags or bins that go on in the update, by their names there.
+func (p *Parent) Classes() (names []string) {
+	renames := p.Heirs.Renames()
+	for _, class := range slices.DeleteFunc(slices.Clone(p.OwnClasses()), p.Heirs.Dissolved) {
+		names = append(names, cmp.Or(renames[class], class))
 	}
-	return names
+	return subset.Without(names, nil)
 }
 
-// FindRenamed returns the new names of the parent's classes that the given images lack. A new label is such a name if it is on nine in ten of the
-// class's images, and on hardly any other labelled image of the parent.
-func (p *Parent) FindRenamed(ctx context.Context, parts dataset.Parts) (partition.Renames, error) {
-	had, given := p.Classes(), parts[0].Classes
-	missing, added := subset.Without(had, given), slices.DeleteFunc(subset.Without(given, had), classname.Unlabelled)
-	if len(missing) == 0 || len(added) == 0 {
-		return nil, nil
-	}
+// relabel gives some of the parent's images the update's names for the classes. It returns the numbers of those that lose their labels by a split.
+func (p *Parent) relabel(s *dataset.Source) (orphans []int) {
+	orphans = subset.Where(len(s.Images), func(i int) bool { return s.Images[i].Label >= 0 && p.Heirs.Dissolved(s.Classes[s.Images[i].Label]) })
+	partition.Relabel(s, slices.DeleteFunc(slices.Clone(s.Classes), p.Heirs.Dissolved))
+	p.Heirs.Renames().Apply(s)
+	return orphans
+}
+
+// FindHeirs returns the renames, splits and merges of Classes that the given images show; see Tally.Heirs.
+func (p *Parent) FindHeirs(ctx context.Context, parts dataset.Parts, replace bool) (Heirs, error) {
+	had, given := p.Classes(), slices.DeleteFunc(slices.Clone(parts[0].Classes), classname.Unlabelled)
+	missing := subset.Without(had, given)
 	var images []dataset.Image
 	var labels []string
+	t := Tally{Before: map[string]int{}, Moved: map[[2]string]int{}, Given: map[string]int{}}
 	for _, s := range parts {
 		for _, image := range s.Images {
-			if image.Label >= 0 && slices.Contains(added, s.Classes[image.Label]) {
-				images, labels = append(images, image), append(labels, s.Classes[image.Label])
+			if image.Label < 0 || !slices.Contains(given, s.Classes[image.Label]) {
+				continue
+			}
+			label := s.Classes[image.Label]
+			if t.Given[label]++; missing != nil || !slices.Contains(had, label) { // no other image could show a change
+				images, labels = append(images, image), append(labels, label)
 			}
 		}
+	}
+	if len(images) == 0 {
+		return nil, nil
 	}
 	m, err := NewMerge(ctx, p, had, false)
 	if err != nil {
@@ -53,20 +65,11 @@ func (p *Parent) FindRenamed(ctx context.Context, parts dataset.Parts) (partitio
 			now[found[0].Stamp] = labels[i]
 		}
 	}
-	before, after, moved := map[string]int{}, map[string]int{}, map[[2]string]int{}
 	for _, image := range slices.Concat(m.Train.Images, m.Test.Images) {
 		if image.Label >= 0 {
-			class, label := had[image.Label], now[image.Stamp]
-			before[class]++
-			after[label]++
-			moved[[2]string{class, label}]++
+			t.Before[had[image.Label]]++
+			t.Moved[[2]string{had[image.Label], now[image.Stamp]}]++
 		}
 	}
-	renames := partition.Renames{}
-	for pair, n := range moved {
-		if class, label := pair[0], pair[1]; label != "" && slices.Contains(missing, class) && 10*n >= 9*max(before[class], after[label]) {
-			renames[class] = label
-		}
-	}
-	return renames, nil
+	return t.Heirs(had, replace), nil
 }

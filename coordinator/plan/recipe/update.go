@@ -15,6 +15,8 @@ type Previous struct {
 	Length int       // images that the update's steps take; 0: as many as there is time for
 	Origin *Origin   // nil: the job starts from the student's own weights
 
+	Renamed []string // as in student.renamed
+
 	Exemplars bool // The old images are gone, but for a few of each class.
 
 	// How it sees images, as in a job:
@@ -107,6 +109,7 @@ func (r *Recipe) writeUpdate() {
 	} else {
 		f.set("student.continues", true, "its classes keep their weights, and the run ends by comparing the two")
 	}
+	f.add("student.renamed", p.Renamed, "what the old student's classes have become")
 	if w.dense {
 		r.keepDecoder()
 	} else if p.Whole || !w.Pictures.Whole { // else the edges have come to matter

@@ -73,6 +73,20 @@ const (
 	HeavyTeacher = 2e9
 )
 
+// Swapped labels in an update
+const (
+	// The images that must have another class's label, in each direction.
+	SwappedImages = 10
+	// The share of a class's old labels that corrections may move to one other class, in each direction.
+	WrongLabels = 0.05
+	// The standard errors by which a model must be surer of its contradictions than of its mistakes.
+	SurerErrors = 2.5 // See docs/update.md. Without this test, a week of mistakes alone nearly always stopped. With 2, up to 4% did, and 3 missed twice the swaps.
+	// The rank among a model's right answers that the lead of a mistake is assumed to have at most, and how many mistakes that assumption is worth.
+	MistakeRank, AssumedMistakes = 0.25, 10 // With 20, a student for two classes stopped 9% of the weeks of mistakes in place of 1%.
+	// The images of each class that show how sure a model usually is. Training images make up for held-out ones that are lacking.
+	UsualAnswers = 10
+)
+
 // Masks and boxes
 const (
 	// The AP50 that OWL-ViT needs on the annotated images to label the others.

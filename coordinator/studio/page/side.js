@@ -149,6 +149,13 @@ get("rename").addEventListener("click", async () => {
   await refresh();
   open({ show: "class", class: renamed || from });
 });
+get("split").addEventListener("click", async () => {
+  const from = query.class, typed = await question(`Split ${from}`, "Name its parts, with commas between them. Its images become unsorted: label a few of each part, and the teacher guesses the rest.", "Split", "");
+  if (!typed) return;
+  await open({ show: "all" });
+  const parts = await change("/classes/split", { class: from, names: typed.split(/[,，、]/).map((name) => name.trim()).filter(Boolean) });
+  open(parts ? { show: "groups" } : { show: "class", class: from });
+});
 get("remove-class").addEventListener("click", async () => {
   const name = query.class, images = state.classes.find((c) => c.name === name).pictures;
   if (part()) return await choice(`Remove ${name}?`, "Its boxes are removed from all images.", { yes: "Remove" }) && change("/classes/remove", { class: name });

@@ -153,6 +153,8 @@ class Update(TypedDict, total=False):
     "how long to wait for a cluster that is unreachable, starting or electing a leader"
     priority: int
     "with --for-cluster, take workers from runs with a lower priority than `N`, which may be negative"
+    reclassify: Names
+    "rename, split or merge the student's classes: OLD=NEW, comma-separated, such as cat=Bengal,cat=Persian or cat=pet,dog=pet"
     rename: Names
     "read a label of IMAGES as another class: LABEL=CLASS, comma-separated"
     replace: bool

@@ -5,9 +5,12 @@ package testcluster_test
 import (
 	"os"
 	"slices"
+	"strings"
 	"testing"
 
 	"pupil/coordinator/plan"
+	"pupil/internal/base/subset"
+	"pupil/internal/job/learned"
 	"pupil/internal/tools/testcluster"
 	"pupil/internal/tools/testfile"
 )
@@ -94,4 +97,73 @@ func TestUpdateWithNothingNew(t *testing.T) {
 			t.Errorf("%s was left behind", folder)
 		}
 	}
+}
+
+// reclassifies checks the classes of an update, and the pairs that its student remembers.
+func (u updater) reclassifies(args, classes, pairs string) updated {
+	u.Helper()
+	s := u.do("update " + args + twoSteps)
+	h, err := learned.Open(u.Context(), s.Student)
+	if err != nil || strings.Join(s.Init.Classes, " ") != classes || strings.Join(h.Renamed, " ") != pairs {
+		u.Errorf("%s gives the classes %v and the pairs %v, error %v", args, s.Init.Classes, h.Renamed, err)
+	}
+	return s
+}
+
+// share moves the first images of a folder into another.
+func (u updater) share(from string, n int, to string) {
+	u.Helper()
+	for _, file := range filesIn(u.T, u.path(from))[:n] {
+		u.move(from+"/"+file, to+"/"+file)
+	}
+}
+
+func TestUpdateSplitsAndMerges(t *testing.T) {
+	t.Parallel()
+	u := updater{t, clothes(t, 50)}
+	for class, name := range map[string]string{"1": "trousers", "7": "shoe", "8": "bag"} {
+		u.move("few/train/"+class, "photos/"+name)
+	}
+	first := u.do("train photos shop --teacher none --min-recall bag=0.5" + tinyStudent + twoSteps)
+	held := sumsOf(t, u.path("shop/job/test"))
+
+	u.share("photos/shoe", 25, "split/left")
+	u.share("photos/shoe", 25, "split/right")
+	s := u.reclassifies("shop split a", "bag trousers left right", "shoe=left shoe=right")
+	if now := sumsOf(t, u.path("a/job/test")); subset.Without(held, now) != nil || s.Comparison.Images != len(held) || s.Comparison.Known != nil {
+		t.Errorf("of %d held-out images, %d are lost:%s", len(held), len(subset.Without(held, now)), s.Comparison.Text())
+	}
+
+	u.share("split/left", 10, "some/left")
+	u.share("split/right", 10, "some/right")
+	s = u.reclassifies("shop some b --reclassify shoe=left,shoe=right", "bag trousers left right", "shoe=left shoe=right")
+	if s.Init.Update.Removed != 30 || s.Init.Train+s.Init.HeldOut != first.Init.Train+first.Init.HeldOut-30 {
+		t.Errorf("%+v", s.Init.Update)
+	}
+	u.refuse("update shop some c --reclassify shoe=left,shoe=boot", "no image has that label")
+	u.refuse("update shop photos c --reclassify bag=tote,bag=purse", "still have that label")
+	u.refuse("update shop --reclassify bag=shoe,trousers=shoe", "nothing to tell apart")
+
+	u.reclassifies("shop --reclassify bag=leather,shoe=leather", "leather trousers", "bag=leather shoe=leather")
+	expect(t, string(testfile.Read(t, u.path("shop-2/job/job.yaml"))), "min_recall: leather=0.5")
+	u.move("photos/trousers", "merged/bag")
+	u.reclassifies("shop merged d", "bag shoe", "bag=bag trousers=bag")
+}
+
+func TestUpdateStopsAtSwappedLabels(t *testing.T) {
+	t.Parallel()
+	u := updater{t, clothes(t, 90)}
+	u.share("few/train/1", 40, "photos/trousers")
+	u.share("few/train/7", 40, "photos/shoe")
+	u.do("train photos shop --teacher none" + tinyStudent)
+	u.move("few/train/1", "week/shoe")
+	u.move("few/train/7", "week/trousers")
+	u.refuse("update shop week", `\d+ that it takes for "shoe" are labelled "trousers", \d+ that it takes for "trousers" are labelled "shoe"; .*--assume intended`)
+	u.share("photos/shoe", 30, "again/trousers")
+	u.share("photos/trousers", 30, "again/shoe")
+	u.refuse("update shop again", `30 that were "shoe" are now "trousers", 30 that were "trousers" are now "shoe"`)
+	u.continues("shop week --assume intended", "shop", "shop-2")
+	u.move("week/shoe", "honest/trousers")
+	u.move("week/trousers", "honest/shoe")
+	u.continues("shop honest next", "shop", "next")
 }

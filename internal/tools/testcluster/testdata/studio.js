@@ -501,6 +501,14 @@ const steps = {
     await keys(..."Down", "Enter");
     await page.waitForSelector("text=Merge zebra 2 into Down?");
     await changes(() => keys("Escape"));
+    const whole = await counts();
+    await visit("zebra 2");
+    await page.click("#split");
+    await changes(() => keys(..."foal, mare", "Enter"));
+    const { "zebra 2": zebras, ...others } = whole;
+    assert.deepEqual(await counts(), { ...others, unsorted: whole.unsorted + zebras, foal: 0, mare: 0 });
+    await changes(() => page.click("#undo"));
+    assert.deepEqual(await counts(), whole);
     await page.fill("#class-name", "bare, dry");
     await keys("Enter");
     await changes(() => page.click("#answers >> text=One class"));
