@@ -1,15 +1,23 @@
 package studio
 
 import (
+	"errors"
 	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"pupil/coordinator/plan"
+	"pupil/internal/job/card"
+	"pupil/internal/job/wire"
 	"pupil/internal/model"
+	"pupil/internal/net/nn"
 	"pupil/internal/net/target"
+	"pupil/internal/tools/testbucket"
 	"pupil/internal/tools/testfile"
+	"pupil/internal/tools/teststudent"
+	"pupil/internal/zoo/origin"
 )
 
 func TestEachTargetIsOffered(t *testing.T) {
@@ -38,6 +46,22 @@ func TestStudentsFollowNames(t *testing.T) {
 	}
 	if got := n.current([]string{"It takes b for c.", "It is bad at c."}); !slices.Equal(got, []string{"It is bad at c."}) {
 		t.Errorf("the verdict is %q", got)
+	}
+}
+
+func TestCopiedStudentHasACardWithTheNewNames(t *testing.T) {
+	p, copied := openTest(t), t.TempDir()
+	m, folder := teststudent.Small(t, "plain8", 3), testbucket.Folder(t, p.training(1, runFolder, wire.StudentFolder))
+	m.Config.Classes = strings.Fields("a b c d e f g")
+	measured := card.OfAnswers([]string{"a", "a"}, []string{"a", "b"}, m.Config.Classes, 1)
+	_, err := card.Write(t.Context(), folder, card.Facts{Own: &measured})
+	sources := origin.Sources{{Name: "hf://acme/net", Licence: "mit"}}
+	err = errors.Join(err, nn.SaveFolder(t.Context(), folder, m.Network, m.State, m.Config, nil), sources.Write(t.Context(), folder, nn.WeightsFile))
+	if err = errors.Join(err, (&Studio{project: p}).copyStudent(t.Context(), 1, copied, names{"a": "rose"})); err != nil {
+		t.Fatal(err)
+	}
+	if text := string(testfile.Read(t, filepath.Join(copied, card.File))); !strings.Contains(text, "| `rose` | 2 | 50.0%") || !strings.Contains(text, "license: mit") {
+		t.Errorf("the card is:\n%s", text)
 	}
 }
 

@@ -152,8 +152,15 @@ func TestCardsKeepTheOrigin(t *testing.T) {
 
 	cluster := testcluster.StartCluster(t, 1)
 	cluster.StartWorker("w")
-	cluster.JSON(new(updated), strings.Fields("train "+p.path("few/test")+" "+p.path("remote")+" --for-cluster --start-from none --set student.width=0.25 --teacher "+p.path("alone")+brief)...)
+	cluster.JSON(new(updated), strings.Fields("train "+p.path("few/test")+" "+p.path("remote")+" --for-cluster --run far --start-from none --set student.width=0.25 --teacher "+p.path("alone")+brief)...)
 	expect(t, p.card("remote/student", taught...), "--teacher TEACHER", "started from random values")
+
+	own := []byte("# Ours\n")
+	testfile.Write(t, p.path("remote/student/"+card.File), own)
+	cluster.JSON(new(updated), "download", "far", p.path("remote"))
+	if !bytes.Equal(testfile.Read(t, p.path("remote/student/"+card.File)), own) {
+		t.Error("a second download has replaced the user's card")
+	}
 }
 
 // TestCardsFollowTheirModels changes a model in its folder.
