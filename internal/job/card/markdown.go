@@ -44,11 +44,11 @@ func (c *Card) Markdown() ([]byte, error) {
 // page is what the template shows.
 type page struct {
 	Summary
-	Facts
 	Measurement
 	task.Description
 	Noun string // for one of the Rows
 
+	Facts                Facts // with the head's command, and the provenance from wherever it is known
 	Config               nn.ModelConfig
 	Licence, LicenceName string   // as the hub words them
 	Bases                []string // the repositories that the weights come from
@@ -77,7 +77,7 @@ var features = task.Description{Pipeline: "image-feature-extraction", Answer: "f
 func (c *Card) page() page {
 	m := c.model
 	p := page{Summary: c.Summary, Facts: c.facts, Description: features, Config: m.Config, Input: c.input(), Stages: c.stages(), FromRandom: true}
-	p.Provenance = cmp.Or(m.Config.Provenance, p.Provenance)
+	p.Facts.Provenance = cmp.Or(m.Config.Provenance, c.facts.Provenance)
 	p.Licence, p.LicenceName = c.Origin.CardLicence()
 	for _, s := range c.Origin {
 		if repository, onHub := strings.CutPrefix(s.Name, hubref.Scheme); onHub && s.Role == origin.Weights && !slices.Contains(p.Bases, repository) {
@@ -92,7 +92,9 @@ func (c *Card) page() page {
 		p.Measurement = *own
 	}
 	if h := c.facts.About(c.head()); h != nil {
-		p.Measurement, p.Commands = h.Measurement, slices.DeleteFunc(append(slices.Clone(p.Commands), h.Command), func(line string) bool { return line == "" })
+		if p.Measurement = h.Measurement; h.Command != "" {
+			p.Facts.Commands = append(slices.Clip(c.facts.Commands), h.Command)
+		}
 	}
 	if c.classifier != nil {
 		c.addClassifier(&p)
