@@ -93,7 +93,7 @@ func follow(ctx context.Context, c plan.Config, parent *lineage.Parent, flags []
 }
 
 // linkedModel returns the real folder of the model that a link selects, or "" if the place is no such link. A link stands for a whole job instead if that
-// has no student of its own, if the link has the job's name, or if the job's first update lies beside the link.
+// has no student of its own, if the link has the job's name, or if the job's first update is next to the link.
 func linkedModel(place string, parent *lineage.Parent) string {
 	link := lineage.Home(place)
 	if info, err := os.Lstat(link); err != nil || info.Mode()&os.ModeSymlink == 0 {
