@@ -65,8 +65,8 @@ func (e *evaluation) compareWithPrevious(ctx context.Context, folder storage.Buc
 		wanted = n.side.Recalls // If the new student cannot reach them, the old one need not.
 	}
 	before, after := networks[1].side, networks[0].side
-	if e.job.Task.Traits().ByClass {
-		comparison.Regroup(before, after, comparison.Inherited(e.job.Spec.Student.Renamed, old.Config.Classes, updated.Config.Classes))
+	if comparison.Regroup(before, after, comparison.Inherited(e.job.Spec.Student.Renamed, old.Config.Classes, updated.Config.Classes)) != nil {
+		return nil, nil
 	}
 	table := comparison.Of(before, after)
 	table.Decide(comparison.Bar{Intended: true, Lenient: true}) // The next update passes over a student that is refused here, and its images with it.

@@ -41,9 +41,6 @@ func (t *Trial) matchClasses(ctx context.Context, old, updated *Entrant) error {
 			t.renames[r.Old] = r.New
 		}
 	}
-	if len(t.regrouping) > 0 && !c.Task().Traits().ByClass {
-		return usage.Errorf("only a classifier's classes can be compared after a split or a merge; measure each model alone with --test")
-	}
 	t.renames.Recognise(now, subset.Without(c.Classes, t.regrouped()), nil)
 	names := slices.Clone(c.Classes)
 	for i, class := range names {

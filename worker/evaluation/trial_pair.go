@@ -13,7 +13,6 @@ import (
 	"pupil/internal/base/plural"
 	"pupil/internal/base/system"
 	"pupil/internal/base/usage"
-	"pupil/internal/data/target"
 	"pupil/internal/evaluate"
 	"pupil/internal/learn/confidence"
 	"pupil/internal/model"
@@ -70,12 +69,16 @@ func (t *Trial) Compare(ctx context.Context, old, updated Entrant, args []string
 			return nil, fmt.Errorf("%s: %w", e.Name, err)
 		}
 	}
-	comparison.Regroup(old.side, updated.side, t.regrouping)
+	if err := comparison.Regroup(old.side, updated.side, t.regrouping); err != nil {
+		return nil, usage.Errorf("%w; measure each model alone with --test", err)
+	}
 	r := &Compared{Table: comparison.Of(old.side, updated.side), Identities: updated.predictor == nil, Changes: []Change{}, LeftOut: test.LeftOut}
 	if r.Table == nil && r.Identities {
 		return nil, usage.Errorf("no class of the test images has two different ones in different groups, so none can be identified; give more of each to --test")
 	} else if r.Table == nil {
 		return nil, usage.Errorf("the labels of the test images measure nothing that the models know; give others to --test")
+	} else if t.MinAccuracy > 0 && r.OfErrors() {
+		return nil, usage.Errorf("--min-accuracy is a share, but these models are judged by their %s; leave it out", r.Measure)
 	}
 	if r.Old, r.New, err = costs(&old, &updated); err != nil {
 		return nil, err
@@ -114,9 +117,6 @@ func (t *Trial) openPair(ctx context.Context, old, updated *Entrant) (err error)
 	}
 	if was, is := old.predictor.Task().Name(), updated.predictor.Task().Name(); was != is {
 		return usage.Errorf("the task of %s is %s, but that of %s is %s; only models for the same task can be compared", updated.Name, is, old.Name, was)
-	}
-	if t.MinAccuracy > 0 && updated.predictor.Task().Name() == target.Number {
-		return usage.Errorf("--min-accuracy is a share, and a number is judged by its error; leave it out")
 	}
 	if err := t.matchClasses(ctx, old, updated); err != nil {
 		return err

@@ -41,7 +41,8 @@ def compare(new: Text | Run | Model, old: Text | Run | Model, images: Text, **ke
     more = [f"--against={os.fspath(place(old))}", f"--test={os.fspath(images)}"]
     found = run("worker", "eval", Compare, loaded_with(new, old) | dict(keywords), place(new), more=more)
     lead = found["lead"]
-    return Comparison(found["verdict"], found["advice"], lead["measure"], lead["old"], lead["new"], lead.get("margin", 0.0), found["images"], found, found["decision"])
+    figures = lead["measure"], lead["old"], lead["new"], lead.get("margin", 0.0)
+    return Comparison(found["verdict"], found["advice"], *figures, found["images"], found, found["decision"])
 
 
 def place(model: Text | Run | Model) -> Text:

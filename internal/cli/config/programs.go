@@ -14,7 +14,7 @@ import (
 var Commands = map[string][]string{
 	"coordinator": strings.Fields(`train update studio check init run validate views data checkpoints cache login submit download extract list status watch
 		top priority cancel delete serve invite broker members storage certs tokens events logs diagnose audit chaos`),
-	"worker": strings.Fields(`predict export serve eval classify extract fit-head calibrate enroll identify gallery inspect verify views preview join bench`),
+	"worker": strings.Fields(`predict export serve eval ship classify extract fit-head calibrate enroll identify gallery inspect verify views preview join bench`),
 }
 
 // elsewhere returns the name of another program that has a command which this one lacks, or else "".

@@ -31,7 +31,7 @@ func Ship(folder, name string) (Shipment, error) {
 	if info, err := os.Stat(folder); err != nil || !info.IsDir() {
 		return s, usage.Errorf("%s is no folder on this machine; give that of a run or a student", folder)
 	} else if system.Within(parent, folder) {
-		return s, usage.Errorf("%s would lie in the folder that it stands for; choose a name outside it", name)
+		return s, usage.Errorf("%s would be in the folder that it stands for; choose a name outside it", name)
 	}
 	was, err := target(name)
 	if err != nil {

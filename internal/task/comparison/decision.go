@@ -10,7 +10,6 @@ import (
 	"pupil/internal/base/plain"
 	"pupil/internal/base/plural"
 	"pupil/internal/base/subset"
-	"pupil/internal/data/target"
 	"pupil/internal/learn/confidence"
 	"pupil/internal/task"
 )
@@ -90,9 +89,9 @@ func (t *Table) Advise(old, updated string) string {
 // point is the size of a point in a row. An error has no upper bound, so its point is a twentieth of the old error, as it is at an accuracy of 80%.
 func (t *Table) point(r Row) float64 {
 	switch {
-	case t.Task == target.Number:
+	case t.OfErrors():
 		return max(r.Old/20, math.SmallestNonzeroFloat32)
-	case t.Task == target.Boxes && r.Measure == FalseAlarms:
+	case perImage(t.Task, r.Measure):
 		return max(r.Old/20, 0.01)
 	}
 	return 0.01

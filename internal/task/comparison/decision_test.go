@@ -119,7 +119,9 @@ func TestRegroup(t *testing.T) {
 		{[2]string{"vatf", "20v 20f"}, [2]string{"atf", "15a 5t 20f"}, "10a 10t 20f", split, "a + t 100.0% 100.0% none 20 images"},
 	} {
 		old, updated := letters(t, c.old[0], runs(c.truth), runs(c.old[1])), letters(t, c.updated[0], runs(c.truth), runs(c.updated[1]))
-		comparison.Regroup(old, updated, c.renamings)
+		if err := comparison.Regroup(old, updated, c.renamings); err != nil {
+			t.Fatal(err)
+		}
 		table := comparison.Of(old, updated)
 		if table.Decide(comparison.Bar{}); !strings.Contains(text(table), c.want) {
 			t.Errorf("%s\nlacks %s", text(table), c.want)

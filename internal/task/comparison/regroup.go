@@ -2,6 +2,7 @@ package comparison
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"strings"
 
@@ -29,16 +30,19 @@ func Inherited(items, old, updated []string) (renamings []Renaming) {
 }
 
 // Regroup makes one class of all those that some renamings connect, in the answers and the labels of two classifiers. An old model that says "vehicle" is
-// then right for a truck, and so is a new one that says "car".
-func Regroup(old, updated *Side, renamings []Renaming) {
-	if len(renamings) == 0 {
-		return
+// then right for a truck, and so is a new one that says "car". It refuses the sides of other tasks, and leaves them as they are.
+func Regroup(old, updated *Side, renamings []Renaming) error {
+	if len(renamings) == 0 || len(updated.images) == 0 {
+		return nil
+	} else if updated.images[0].given == "" {
+		return errors.New("only classifiers can be compared after a split or a merge")
 	}
 	names := commonNames(old.classes, updated.classes, renamings)
 	updated.fine = new(*updated)
 	for _, s := range []*Side{old, updated} {
 		s.regroup(func(class string) string { return cmp.Or(names[class], class) })
 	}
+	return nil
 }
 
 // commonNames names each set of connected classes after its one new class, or else its one old class, or else all its new ones.

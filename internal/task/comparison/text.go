@@ -130,10 +130,15 @@ func figure(taskName, measure string, v float64) string {
 		return fmt.Sprintf("%.4g", v)
 	case measure == AUC:
 		return fmt.Sprintf("%.3f", v)
-	case measure == FalseAlarms && taskName == target.Boxes:
+	case perImage(taskName, measure):
 		return fmt.Sprintf("%.2f", v)
 	}
 	return percent(v)
+}
+
+// perImage reports whether a measure counts false boxes, of which an image may have any number.
+func perImage(taskName, measure string) bool {
+	return measure == FalseAlarms && taskName == target.Boxes
 }
 
 func percent(share float64) string { return fmt.Sprintf("%.1f%%", 100*share) }
@@ -147,7 +152,7 @@ func unit(taskName string) string {
 
 // name is what a row's measure is called.
 func (t *Table) name(r Row) string {
-	if r.Measure == FalseAlarms && t.Task == target.Boxes {
+	if perImage(t.Task, r.Measure) {
 		return "false boxes per image"
 	}
 	return r.Measure

@@ -9,9 +9,12 @@ import (
 
 // This file decides which model is better.
 
+// OfErrors reports whether the task's score is an error, and no share of what is right.
+func (t *Table) OfErrors() bool { return t.Task == target.Number }
+
 // gain is a row's difference, with the sign that makes it positive if the new model is ahead.
 func (t *Table) gain(r Row) float64 {
-	if r.Measure == FalseAlarms || t.Task == target.Number { // whose score is an error
+	if r.Measure == FalseAlarms || t.OfErrors() {
 		return r.Old - r.New
 	}
 	return r.New - r.Old
