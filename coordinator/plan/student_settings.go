@@ -181,7 +181,7 @@ func planKeeping(ctx context.Context, own Config, work workspace, here func(requ
 			return nil, explainKept(kept, err)
 		} else if len(refused) == 0 {
 			flags := slices.Concat(kept, own.limitFlags()).Only(settings.Limits...).With("set", settings.Lasting(c.Set)...)
-			return result, work.write(ctx, "", settings.Made{Flags: flags, Command: c.Command}.Write)
+			return result, work.write(ctx, "", settings.Made{Flags: flags, Command: kept.After(c.Command)}.Write)
 		}
 		kept = slices.DeleteFunc(kept, func(flag string) bool { return slices.Contains(refused, flag) })
 		instead := ""

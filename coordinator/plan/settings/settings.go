@@ -95,6 +95,19 @@ func Lasting(overrides []string) (lasting []string) {
 	return lasting
 }
 
+// After returns a command for a card, and below it the flags that it has kept from an earlier student.
+func (f Flags) After(command string) string {
+	if command == "" || len(f) == 0 {
+		return command
+	}
+	command += "\n# with the earlier student's"
+	for _, flag := range f {
+		name, value, _ := strings.Cut(strings.TrimPrefix(flag, "--"), "=")
+		command += " " + public.TypedFlag(name, value)
+	}
+	return command
+}
+
 // Made is how a job was made, as a File has it. The train.json of a folder of train has the same Flags, with all of that command's.
 type Made struct {
 	Flags   Flags  `json:"flags"`

@@ -98,3 +98,11 @@ func TestOfAStudentOfAnEarlierRelease(t *testing.T) {
 		t.Errorf("%q, want %q", got, want)
 	}
 }
+
+func TestACardHasTheKeptFlags(t *testing.T) {
+	kept := settings.Flags{"--small=true", "--max-ms=20", "--set=student.size=128", "--set=dataset.sites=clinic"}
+	want := "pupil update JOB\n# with the earlier student's --small --max-ms 20 --set student.size=128 --set dataset.sites=DATASET_SITES"
+	if got := kept.After("pupil update JOB"); got != want {
+		t.Error(got)
+	}
+}

@@ -12,7 +12,7 @@ import (
 
 // incidental are the flags that say where a command runs and what it prints, and do not shape its model.
 var incidental = strings.Fields(`json verbose page out batch threads worker-binary run priority keep-cancelled for-cluster coordinator token token-file
-	tls-cert tls-key tls-ca patience`)
+	tls-cert tls-key tls-ca patience gate max-loss exactly`)
 
 // PublicCommand returns a command as a model's card has it. Its arguments are the words of its usage.
 func PublicCommand(cmd *cobra.Command) string {
