@@ -99,19 +99,24 @@ func (t *Trial) Compare(ctx context.Context, old, updated Entrant, args []string
 
 // openPair gives the models their predictors, with the new one's names for the classes. They get none if their features are to be compared.
 func (t *Trial) openPair(ctx context.Context, old, updated *Entrant) (err error) {
-	identities := t.Identities
+	var without []string // The models that have no classifier.
 	for _, e := range []*Entrant{old, updated} {
-		if identities {
+		if t.Identities {
 			break
 		}
 		if e.predictor, err = t.OpenStored(ctx, e.Model, t.Choice); errors.Is(err, model.ErrNoClassifier) {
-			t.Note(e.Name + " has no classifier, so the two are compared by their features")
-			identities = true
+			without = append(without, e.Name)
 		} else if err != nil {
 			return fmt.Errorf("%s: %w", e.Name, err)
 		}
 	}
-	if identities {
+	if len(without) > 0 {
+		t.Note(without[0] + " has no classifier, so the two are compared by their features")
+	}
+	if len(without) == 1 {
+		t.obstacle = "only one of the two has a classifier; if you use only their features, pass --identities"
+	}
+	if t.Identities || len(without) > 0 {
 		old.predictor, updated.predictor = nil, nil
 		return usage.Mark(cmp.Or(t.Choice.Adjust(nil), old.Model.CheckFeatures(), updated.Model.CheckFeatures()))
 	}

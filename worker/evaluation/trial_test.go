@@ -99,7 +99,7 @@ func TestCompareWithoutAClassifierIdentifies(t *testing.T) {
 	runner, _ := newRunner()
 	trial := evaluation.Trial{Runner: runner}
 	r, err := trial.Compare(t.Context(), entrant(t, "old"), entrant(t, "new", fruit...), photos(t, series(10, 3, "grape", "banana", "apple")))
-	if err != nil || !r.Identities || r.Images != 9 || r.All.Old != 1 || r.All.New != 1 {
+	if err != nil || !r.Identities || r.Images != 9 || r.All.Old != 1 || r.All.New != 1 || !strings.Contains(r.Advice, "only one of the two has a classifier") {
 		t.Errorf("%s, error %v", testfile.Marshal(t, r), err)
 	}
 	_, err = trial.Compare(t.Context(), entrant(t, "old"), entrant(t, "new"), photos(t, series(10, 1, fruit...)))

@@ -123,7 +123,7 @@ func (t *Table) incomparable(b Bar) string {
 	case !sameRecalls(old, updated):
 		return fmt.Sprintf("the recalls differ, with %s for the old model and %s for the new one; give both the same with pupil calibrate --min-recall",
 			recalls(old.Recalls), recalls(updated.Recalls))
-	case !b.Intended && len(subset.Without(old.classes, updated.classes)) > 0:
+	case !b.Intended && t.Classes != nil && len(subset.Without(old.classes, updated.classes)) > 0:
 		return fmt.Sprintf("it lacks %s; if that is meant, pass --assume intended, and for a class that was merged or split, pass --rename OLD=NEW",
 			some(subset.Without(old.classes, updated.classes)))
 	}

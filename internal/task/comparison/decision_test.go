@@ -3,11 +3,14 @@ package comparison_test
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"testing"
 
+	"pupil/internal/task"
 	"pupil/internal/task/comparison"
+	"pupil/internal/task/number"
 )
 
 // runs spells out a text such as "3a 2b".
@@ -89,6 +92,25 @@ func TestDecisionAtARecall(t *testing.T) {
 	} {
 		if got := decided(c.old, c.updated, comparison.Bar{}); !strings.Contains(got, c.want) {
 			t.Errorf("%s\nwant %s", got, c.want)
+		}
+	}
+}
+
+// A model for a number has bins in place of classes, which an update may change.
+func TestDecisionForANumber(t *testing.T) {
+	side := func(bins string, off float64) *comparison.Side {
+		s := comparison.NewSide(number.Task{}, strings.Fields(bins))
+		for i := range 100 {
+			p, truth := counted(i, 0, math.Log(off+float64(i%2)))
+			if err := s.Add(p, comparison.Image{Name: fmt.Sprint(i), Truth: truth, Grade: task.Grade{Loss: off}}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		return s
+	}
+	for off, want := range map[float64]string{1: "Ship new: it is clearly better.", 1.55: "Ship new: it is at most 1 point", 1.7: "Keep old"} {
+		if got := decided(side("0 50 100", 1.5), side("0 60 120", off), comparison.Bar{MaxLoss: new(1.0)}); !strings.HasPrefix(got, want) {
+			t.Errorf("with a mean error of %g against 2: %s", off+0.5, got)
 		}
 	}
 }
