@@ -8,6 +8,7 @@ import (
 	"pupil/internal/data/target"
 	"pupil/internal/evaluate"
 	"pupil/internal/job"
+	"pupil/internal/job/card"
 	"pupil/internal/job/setup"
 	"pupil/internal/net/nn"
 	"pupil/storage"
@@ -53,7 +54,9 @@ func evaluated(t *testing.T, folder, task, heldOut string) (files string, images
 	for _, o := range objects {
 		data, err := storage.ReadAll(t.Context(), saved, o.Key, o.Size)
 		must(err)
-		files += o.Key + string(data)
+		if o.Key != card.File && o.Key != card.FactsFile { // These have the score.
+			files += o.Key + string(data)
+		}
 	}
 	if r.Score != nil {
 		return files, r.Score.Images

@@ -29,11 +29,11 @@ func (r *Report) Print(w io.Writer) error {
 	if err := r.Report.Print(w); err != nil || r.Summary == nil {
 		return err
 	}
-	text := fmt.Sprintf("\nidentifier: %s\n", r.ID)
+	lines := []string{"", "identifier: " + r.ID}
 	for _, source := range r.Origin {
-		text += source.String() + "\n"
+		lines = append(lines, source.String())
 	}
-	_, err := fmt.Fprintf(w, "%slicences of its origin: %s\n", text, r.Origin.LicenceText())
+	_, err := fmt.Fprintf(w, "%s\nlicences of its origin: %s\n", strings.Join(lines, "\n"), r.Origin.LicenceText())
 	return err
 }
 
