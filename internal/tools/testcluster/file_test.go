@@ -53,7 +53,7 @@ func TestFileTeacher(t *testing.T) {
 
 	u.refuse("init few other --classes a,b"+tiny, "needs a teacher that reads text")
 	u.refuse("update one few/test --teacher f.npy", "an update needs a network or none")
-	u.refuse("update hand few/test", "none for new images")
+	u.pupil("update hand few/test", 0, "(?s)none for new images.*Nothing is new", "")
 	u.refuse("init few other --start-from f.npy", "is a file of features")
 	testfile.Write(t, u.path("f.names.txt"), names)
 	u.refuse("train few/train tags --labels few/tags.csv --unlabelled few/test"+tiny, "their features differ")
