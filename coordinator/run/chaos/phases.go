@@ -5,10 +5,12 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"path"
 	"time"
 
 	"pupil/coordinator/api"
 	"pupil/internal/job"
+	"pupil/internal/job/card"
 	"pupil/internal/job/wire"
 	"pupil/storage"
 	"pupil/storage/buckets"
@@ -51,6 +53,9 @@ func digestOf(ctx context.Context, run, folder string) (string, error) {
 		data, err := storage.ReadSized(ctx, b, o.Key, o.Size)
 		if err != nil {
 			return "", err
+		}
+		if name := path.Base(o.Key); name == card.File || name == card.FactsFile { // A card has a measured time, so only its presence counts.
+			data = nil
 		}
 		fmt.Fprintf(sum, "%q %x\n", o.Key, sha256.Sum256(data))
 	}
