@@ -30,6 +30,8 @@ func Ship(folder, name string) (Shipment, error) {
 	s, folder, parent := Shipment{Name: name}, system.Resolve(folder), system.Resolve(filepath.Dir(name))
 	if info, err := os.Stat(folder); err != nil || !info.IsDir() {
 		return s, usage.Errorf("%s is no folder on this machine; give that of a run or a student", folder)
+	} else if _, err := os.Stat(parent); errors.Is(err, fs.ErrNotExist) {
+		return s, usage.Errorf("the folder %s does not exist; create it, or choose another name", filepath.Dir(name))
 	} else if system.Within(parent, folder) {
 		return s, usage.Errorf("%s would be in the folder that it stands for; choose a name outside it", name)
 	}

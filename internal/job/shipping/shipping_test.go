@@ -51,7 +51,7 @@ func TestShipAndGoBack(t *testing.T) {
 func TestShipReplacesOnlyLinks(t *testing.T) {
 	t.Chdir(line(t))
 	testfile.Write(t, "mine.previous", []byte("notes"))
-	for _, c := range [][2]string{{"one", "two"}, {"one", "two/name"}, {"one", "mine"}, {"one", "one/live"}, {"three", "live"}, {"one/name", "live"}} {
+	for _, c := range [][2]string{{"one", "two"}, {"one", "two/name"}, {"one", "mine"}, {"one", "one/live"}, {"three", "live"}, {"one", "absent/live"}, {"one/name", "live"}} {
 		if _, err := shipping.Ship(c[0], c[1]); !errors.Is(err, usage.Err) || shipping.Is(c[1]) {
 			t.Errorf("%v: error %v", c, err)
 		}
